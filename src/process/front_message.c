@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Sandboxes that forbid send(2) still allow write(2). */
+/* This uses write(2), because some sandboxes forbid send(2). */
 bool
 front_message_send_signal(int fd, int kind, int signal, bool flag, pid_t sender)
 {

@@ -32,10 +32,10 @@ enum front_request {
 
 struct front_message {
 	int	 kind;		/* to the front: an enum front_request; to the worker: an enum
-				   front_event */
+				   front_event, or FRONT_CATCH_UP */
 	int	 signal;
-	/* FRONT_SUSPEND: only if the command is still suspended;
-	 * FRONT_SIGNAL: a process has sent the signal, not the kernel */
+	/* For FRONT_SUSPEND: suspend the front only if the command is still suspended.  For
+	 * FRONT_SIGNAL: from_process, as in front_fn (process/front.h). */
 	bool	 flag;
 	pid_t	 sender;	/* of a FRONT_SIGNAL; for FRONT_SUSPEND, the command's
 				   first process */

@@ -92,12 +92,12 @@ guard_fork_worker(struct guard *g, struct front_memory *memory, int64_t check_at
 	memory->kill_at = TIME_NEVER;
 	memory->check_at = check_at;
 
-	/* A shell script may have started background jobs before it ran "exec
-	 * rlock".  They are children of the front.  If the worker dies, the front
-	 * could not tell them from the worker's children.  So if there are such
-	 * jobs, the front does not adopt the worker's children, and kills only the
-	 * command's process group.  At a terminal, the jobs are in that group, too, so
-	 * the front has to remember them. */
+	/* A shell script may have started background jobs before it ran "exec rlock".  They are
+	 * children of the front.  If the worker dies, the front could not tell them from the
+	 * worker's children.  So if there are such jobs, the front does not adopt the worker's
+	 * children, and kills only the command's process group.  At a terminal, the jobs are in
+	 * that group, too.  There the front adopts the worker's children anyway, and remembers the
+	 * jobs in order to spare them. */
 	g->began_childless = waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == -1;
 	if (!g->began_childless)
 		process_table_append_children(&g->old_children, g->front.pid);
@@ -172,8 +172,9 @@ guard_on_sigchld(struct guard *g)
 	}
 }
 
-/* An outer run forwards Ctrl-C and Ctrl-\ with kill(2).  If its SIGINT came from a process instead,
- * that run has a SIGKILL timer of its own. */
+/* An outer run forwards Ctrl-C and Ctrl-\ with kill(2), so they seem to come from a process.  Count
+ * them as keys, which start no SIGKILL timer.  That is also safe if the outer run is forwarding a
+ * SIGINT from a process, because it then has a SIGKILL timer of its own. */
 static bool
 is_forwarded_key(struct loop_signal signal)
 {
@@ -182,8 +183,9 @@ is_forwarded_key(struct loop_signal signal)
 	return is_key && front_is_worker(signal.pid) && system_has_terminal();
 }
 
-/* A caller such as npm or timeout(1) gets Ctrl-C together with rlock, and sends its SIGINT on.  A
- * sender in another process group did not get that Ctrl-C.  One that has exited may have. */
+/* A caller such as npm or timeout(1) gets Ctrl-C together with rlock, and then sends rlock a SIGINT
+ * of its own, which must not count as another signal.  A sender in another process group did not
+ * get that Ctrl-C.  A sender that has already exited may have got it. */
 static bool
 is_echo_of_ctrl_c(const struct guard *g, struct loop_signal signal)
 {
@@ -365,8 +367,9 @@ kill_worker_and_command(struct guard *g)
 		g->kill_denied = !g->hooks->kill(g->hooks->arg);
 }
 
-/* The last resort harms the caller.  It gains nothing if the command is already dying, or if this host
- * has slept through the end of the lease. */
+/* Pausing the whole job (process/last_resort) harms rlock's caller.  It gains nothing if all
+ * processes of the command have already got SIGKILL, or if this host has slept through the end of
+ * the lease. */
 static bool
 needs_last_resort(const struct guard *g)
 {
@@ -377,8 +380,8 @@ needs_last_resort(const struct guard *g)
 	    !has_slept;
 }
 
-/* Returns 0 if the worker has exited with 0.  Otherwise kills the worker and the command, and
- * returns -1 with a fault. */
+/* Returns 0 if the worker has exited with 0, or has dismissed the front.  Otherwise kills the
+ * worker and the command, and returns -1 with a fault. */
 static int
 kill_unless_worker_finished(struct guard *g, struct fault *fault)
 {

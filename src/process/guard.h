@@ -41,9 +41,12 @@ struct guard {
 	struct buf		 lock_fds;	/* the open files of local locks, as ints */
 	int64_t			 echo_until;	/* until then, a SIGINT may repeat a Ctrl-C */
 
-	bool			 began_childless; /* if so, the front adopts the children of
-						   a dead worker */
-	struct process_table	 old_children;	/* otherwise those that it had */
+	/* The front had no children before it forked the worker.  So if the worker dies, the front
+	 * may kill all the processes that it adopts. */
+	bool			 began_childless;
+	/* If began_childless is false: the children that the front had before it forked the
+	 * worker. */
+	struct process_table	 old_children;
 	/* Why the front cannot adopt the command's orphans, as an errno, or 0 if it can. */
 	int			 adopt_error;
 

@@ -4,7 +4,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-/* A new group gets the ID of the process that makes it, and the job may have the front's ID. */
+/* Move the front out of the job's group.  The front cannot make a new group, because that would get
+ * the front's ID, which the job's group may already have.  So it joins a group of the listener. */
 static bool
 move_to_listener(pid_t listener)
 {
@@ -18,8 +19,9 @@ last_resort_pause_job(pid_t worker, pid_t listener)
 
 	kill(worker, SIGSTOP); /* it may be resuming processes for their cleanup */
 
-	/* kill(2) cannot name group 1, or a group outside this PID namespace.  If the front has to stay
-	 * in the job, it uses a signal that it blocks. */
+	/* kill(2) cannot name group 1, or a group outside this PID namespace.  If the front has to
+	 * stay in the job's group, SIGSTOP would suspend the front, too.  So it sends SIGTSTP,
+	 * which it blocks. */
 	if (job_group <= 1 || !move_to_listener(listener)) {
 		kill(0, SIGTSTP);
 		return;

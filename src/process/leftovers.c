@@ -69,7 +69,8 @@ leftovers_note_end(struct leftovers *l, pid_t child, bool is_in_group)
 {
 	int signal = find_fatal_signal(l, child, is_in_group);
 
-	/* The front of a section always outlives its script by a moment. */
+	/* rlock's own background processes do not count.  The front of a section always outlives
+	 * its script by a moment, so it would look like a process that the stop has ended. */
 	if (signal == 0 || front_is_background_process(child))
 		return;
 

@@ -40,7 +40,8 @@ void leftovers_note_signal(struct leftovers *l, int signal, bool includes_group)
 /* Is rlock stopping a command whose status does not report a kill? */
 bool leftovers_can_change_status(const struct leftovers *l);
 
-/* If so, call this for each child that has ended, before reaping it. */
+/* While leftovers_can_change_status is true, call this for each child that has ended, before
+ * reaping it. */
 void leftovers_note_end(struct leftovers *l, pid_t child, bool is_in_group);
 
 #endif

@@ -11,7 +11,8 @@
 #include "util/system.h"
 #include "process/descendants.h"
 
-/* A process in state D may be forking.  But it stays in that state if its child of vfork(2) is paused. */
+/* A process in state D may be forking, so rlock waits for it, but only for this long.  If its child
+ * of vfork(2) is paused, the process never leaves that state. */
 #define VFORK_MS 100
 
 /* Returns the members that descend from this process, parents first.  The worker of a nested run is
@@ -82,8 +83,9 @@ shared_group_signal(pid_t group, int signal, int64_t until)
 	if (!process_table_is_available())
 		(void)descendants_signal_children(signal, -1);
 
-	/* A script whose child died first would run its next line.  But a parent that is resumed first
-	 * would notice that its child is suspended. */
+	/* Signal parents first, because a script whose child died first would run its next line.
+	 * But send SIGCONT to children first, because a parent that is resumed first would notice
+	 * that its child is suspended. */
 	for (size_t i = 0; i < t.count; i++)
 		kill(t.processes[signal == SIGCONT ? t.count - 1 - i : i].pid, signal);
 

@@ -23,8 +23,9 @@ job_start_note_skip(const struct job_start *j, const struct skip *skip)
 
 /* --- while another lock is busy ------------------------------------------- */
 
-/* The job is due, but the run is not in the queue of the job's lock, so --status would take it for
- * missed.  Listen on the job's channel until the wait ends. */
+/* The job is due, but the run is not in the queue of the job's lock, so --status would report the
+ * job as missed.  To show that a run is waiting, listen on the job's channel until the wait
+ * ends. */
 static void
 show_that_job_waits(struct job_start *j)
 {
@@ -59,7 +60,7 @@ job_start_on_no_answer(void *arg, enum failure, const struct fault *)
 		j->fn(j->arg, NULL);
 }
 
-/* The message on the job's channel means that the job was paused. */
+/* A message on the job's channel means that the job was paused, so ask about the job again. */
 static void
 job_start_on_message(void *arg, const char *, size_t)
 {

@@ -35,7 +35,8 @@ struct job_start {
 	bool			 is_waiting;	/* the run waits for another lock in the meantime */
 	struct acquire_args	 if_done;	/* the arguments that job_start_ask_if_done sends */
 
-	bool			 is_starting;	/* the command has to wait for job_start_request */
+	/* The command has to wait for the answer to job_start_request. */
+	bool			 is_starting;
 	int64_t			 starting_at;	/* when job_start_request was called */
 };
 

@@ -134,7 +134,8 @@ static const struct adopter NO_ADOPTER = { .pid = -1 };
  * The front is an orphan, so its parent adopts the script's orphans, too.
  *
  * An adopter in the script's session may be a shell, such as process 1 of a container that runs
- * "job.sh || alert".  The script's death makes it start a child, which looks like an orphan.
+ * "job.sh || alert".  The script's death makes it start a child, which looks like an orphan.  So
+ * the new children of such an adopter count only while the child that it waits for is alive.
  */
 static struct adopter
 find_adopter(const struct members *m, uint64_t since)

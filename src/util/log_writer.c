@@ -104,8 +104,9 @@ log_writer_let_go_of_pipe(pid_t other)
 	snprintf(path, sizeof(path), "/proc/%d", (int)other);
 	other_process = open(path, O_PATH | O_CLOEXEC);
 
-	/* A socket, or the pipe of another user, cannot be opened again.  If it
-	 * is the script's own stderr, the messages matter more. */
+	/* A socket, or the pipe of another user, cannot be opened again.  If it is also the stderr
+	 * of `other`, keep it open: losing the messages would be worse than making its reader
+	 * wait. */
 	int fd = open_again(AT_FDCWD, "/proc/self/fd", STDERR_FILENO);
 	if (fd != -1)
 		close(fd);
@@ -175,7 +176,8 @@ add_to_backlog(const char *line, size_t len, bool needs_v)
  * Returns whether the backlog is empty now.
  *
  * Lines that were only buffered are few, so WRITE_MS does not apply while stderr takes them whole.
- * Otherwise, on a busy host, they would wait for an event that may never come.
+ * On a busy host, WRITE_MS could pass before they are written, and the rest would then wait for the
+ * next flush, which may never come.
  */
 static bool
 write_backlog(void)
@@ -261,8 +263,8 @@ wait_and_write_backlog(int64_t until)
 	return true;
 }
 
-/* If stderr is a pipe that is also open for reading, the kernel cannot report
- * that its last reader has ended. */
+/* If stderr is a pipe that is also open for reading, this process counts as a reader, so the kernel
+ * cannot report that the real reader has ended.  The wait then needs a time limit. */
 static bool
 is_own_reader(void)
 {
@@ -301,7 +303,7 @@ log_writer_finish(void)
 	if (backlog->len == 0 || wait_and_write_backlog(system_now_plus(FINISH_MS)))
 		return;
 
-	/* When process 1 ends, the kernel kills all others. */
+	/* Process 1 has to wait itself, because the kernel would kill its child when it exits. */
 	pid_t pid = getpid() != 1 ? fork() : -1;
 	if (pid == 0)
 		write_backlog_in_child();
