@@ -36,7 +36,7 @@ cron_role_find(const struct cron_step *step)
 		return step->output == NULL || strcmp(step->output, "/dev/null") == 0 ?
 		    ROLE_SUCCESS :
 		    ROLE_WORK;
-	if (cron_step_is_in(step, step->open_blocks, CRON_CONDITIONS))
+	if (cron_step_is_in(step, CRON_CONDITIONS))
 		return span_is_one_of(name, "[ [[ test read") ? ROLE_SETUP : ROLE_WORK;
 	if (span_is_one_of(name, "[ [[ test") && cron_step_has_text(step, "$?"))
 		return ROLE_KEEP;

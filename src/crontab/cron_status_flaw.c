@@ -165,7 +165,7 @@ advise_about_pipeline(bool is_in_string, const char *command, const char *shell,
 static int
 ends_retries(const struct cron_step *step, void *)
 {
-	return step->follows == JOINT_AND && cron_step_is_in(step, step->open_blocks, "do") &&
+	return step->follows == JOINT_AND && cron_step_is_in(step, "do") &&
 	    cron_step_is_program(step->words[0], "break exit");
 }
 
