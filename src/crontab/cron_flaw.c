@@ -57,22 +57,6 @@ looks_like_user(const char *word)
 	    word[strspn(word, SPAN_LETTERS SPAN_DIGITS "_.@-")] == '\0';
 }
 
-/* Moves *text past its next job, and returns what follows the time fields, or NULL at the end.  Counts
- * the lines in *number. */
-static char *
-cut_job(char **text, int *number)
-{
-	struct cron_line line;
-
-	while (*text != NULL) {
-		++*number;
-		cron_line_split_unmarked(strsep(text, "\n"), &line);
-		if (line.kind == CRON_EVERY_HOST)
-			return line.command;
-	}
-	return NULL;
-}
-
 static enum cron_flaw
 report_user(const char *file, bool is_installed, int number, const char *user, struct fault *why)
 {
@@ -97,7 +81,7 @@ check_users(const char *file, bool is_installed, const char *text, struct fault 
 	const char *previous = NULL;
 	int number = 0;
 
-	while (flaw == CRON_FLAW_NONE && (job = cut_job(&rest, &number)) != NULL) {
+	while (flaw == CRON_FLAW_NONE && (job = cron_line_cut_job(&rest, &number)) != NULL) {
 		const char *user = cron_line_cut_word(&job);
 		bool is_checked = is_installed || looks_like_user(user);
 
@@ -133,7 +117,7 @@ has_users(const char *text)
 	struct cron_job job;
 	int number = 0;
 
-	while (!lacks_user && (command = cut_job(&rest, &number)) != NULL)
+	while (!lacks_user && (command = cron_line_cut_job(&rest, &number)) != NULL)
 		if (cron_job_find(&job, command, false)) {
 			lacks_user = cron_job_get_test(&job).len == 0;
 			names_user =

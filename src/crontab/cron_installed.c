@@ -142,17 +142,13 @@ static int
 search_crontab(struct search *s, struct fault *fault)
 {
 	struct cron_installed *tab = &s->current;
-	char *copy = buf_to_string(&tab->text) != NULL ? strdup(tab->text.data) : NULL,
-	     *rest = copy;
+	char *copy = buf_to_string(&tab->text) != NULL ? strdup(tab->text.data) : NULL;
+	char *rest = copy, *command;
 	int status = copy != NULL ? 0 : fault_set_no_memory(fault);
-	struct cron_line line;
 
 	s->has_crontab = true;
-	for (tab->line = 1; status == 0 && rest != NULL; tab->line++) {
-		cron_line_split_unmarked(strsep(&rest, "\n"), &line);
-		if (line.kind == CRON_EVERY_HOST)
-			status = search_line(s, line.command, fault);
-	}
+	while (status == 0 && (command = cron_line_cut_job(&rest, &tab->line)) != NULL)
+		status = search_line(s, command, fault);
 
 	free(copy);
 	buf_free(&tab->text);

@@ -239,6 +239,20 @@ cron_line_split_unmarked(char *text, struct cron_line *line)
 	line->command = text;
 }
 
+char *
+cron_line_cut_job(char **text, int *number)
+{
+	struct cron_line line;
+
+	while (*text != NULL) {
+		++*number;
+		cron_line_split_unmarked(strsep(text, "\n"), &line);
+		if (line.kind == CRON_EVERY_HOST)
+			return line.command;
+	}
+	return NULL;
+}
+
 int
 cron_line_split(char *text, struct cron_line *line, struct fault *fault)
 {
