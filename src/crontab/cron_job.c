@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "crontab/cron_job.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -116,8 +117,7 @@ keeps_variables(struct span assignments)
 		struct span word = span_until(assignments, CRON_BLANKS, &assignments);
 		assignments = span_skip(assignments, span_count(assignments, CRON_BLANKS));
 
-		name[0] = '\0';
-		text_append(name, sizeof(name), "%.*s", (int)word.len, word.at);
+		snprintf(name, sizeof(name), "%.*s", (int)word.len, word.at);
 		char *value = strchr(name, '=');
 		if (value == NULL)
 			return false;
