@@ -28,8 +28,7 @@ url_part_decode(struct span span, char **out, struct fault *fault)
 			text[n++] = span.at[i];
 			continue;
 		}
-		text[n++] =
-		    (char)(parse_hex_digit(span.at[i + 1]) << 4 | parse_hex_digit(span.at[i + 2]));
+		text[n++] = (char)parse_hex_byte(span.at + i + 1);
 		i += 2;
 	}
 
@@ -71,8 +70,7 @@ url_part_check_bytes(const char *text, const char *fragment, struct fault *fault
 		else if (c == '%' && strncmp(text + i, "%00", 3) == 0)
 			return fault_set_usage(fault,
 			    "character %zu of the URL is %%00, which is not allowed", i + 1);
-		else if (c == '%' &&
-		    (parse_hex_digit(text[i + 1]) == -1 || parse_hex_digit(text[i + 2]) == -1))
+		else if (c == '%' && parse_hex_byte(text + i + 1) == -1)
 			what = "is a '%' that is not followed by two hexadecimal digits";
 	}
 

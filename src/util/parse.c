@@ -321,3 +321,11 @@ parse_hex_digit(char c)
 		return c - 'A' + 10;
 	return -1;
 }
+
+int
+parse_hex_byte(const char *text)
+{
+	if (parse_hex_digit(text[0]) == -1 || parse_hex_digit(text[1]) == -1)
+		return -1;
+	return parse_hex_digit(text[0]) << 4 | parse_hex_digit(text[1]);
+}

@@ -43,4 +43,7 @@ int parse_yes_or_no(const char *text, size_t len);
 /* The value of a hex digit, upper or lower case; -1 for any other character. */
 int parse_hex_digit(char c);
 
+/* The value of the two hex digits with which text begins, or -1.  Reads nothing after a NUL. */
+int parse_hex_byte(const char *text);
+
 #endif
