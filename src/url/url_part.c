@@ -37,14 +37,15 @@ url_part_decode(struct span span, char **out, struct fault *fault)
 	return 0;
 }
 
-/* `rest` begins with a byte that is not allowed.  A '#' or a space may begin text that does not
- * belong to the URL.  But if an '@' follows, the byte is in the user name or the password. */
+/* Refuses the byte text[i].  A '#' or a space may begin text that does not belong to the URL.  But
+ * if an '@' follows, the byte is in the user name or the password. */
 static int
-advise_about_byte(const char *rest, struct fault *fault)
+refuse_byte(const char *text, size_t i, const char *why, struct fault *fault)
 {
-	unsigned char c = (unsigned char)*rest;
+	unsigned char c = (unsigned char)text[i];
 
-	if ((c == '#' || c == ' ') && strchr(rest, '@') == NULL)
+	fault_set_usage(fault, "character %zu of the URL %s", i + 1, why);
+	if ((c == '#' || c == ' ') && strchr(text + i, '@') == NULL)
 		return fault_advise(fault,
 		    "in a password or path, write %%%02X; otherwise remove it and the text after it",
 		    c);
@@ -54,30 +55,24 @@ advise_about_byte(const char *rest, struct fault *fault)
 int
 url_part_check_bytes(const char *text, const char *fragment, struct fault *fault)
 {
-	const char *what = NULL;
-	size_t i;
-
-	for (i = 0; text[i] != '\0' && what == NULL; i++) {
+	for (size_t i = 0; text[i] != '\0'; i++) {
 		unsigned char c = (unsigned char)text[i];
 		if (c == '#' && text + i != fragment)
-			what = "is a raw '#'";
-		else if (c == ' ' && text[i + strspn(text + i, " ")] == '#')
+			return refuse_byte(text, i, "is a raw '#'", fault);
+		if (c == ' ' && text[i + strspn(text + i, " ")] == '#')
 			return fault_refuse(fault, "remove it", "a comment follows the URL");
-		else if (c == ' ')
-			what = "is a space";
-		else if (c < ' ' || c == 0x7f)
-			what = "is a control character";
-		else if (c == '%' && strncmp(text + i, "%00", 3) == 0)
+		if (c == ' ')
+			return refuse_byte(text, i, "is a space", fault);
+		if (c < ' ' || c == 0x7f)
+			return refuse_byte(text, i, "is a control character", fault);
+		if (c == '%' && strncmp(text + i, "%00", 3) == 0)
 			return fault_set_usage(fault,
 			    "character %zu of the URL is %%00, which is not allowed", i + 1);
-		else if (c == '%' && parse_hex_byte(text + i + 1) == -1)
-			what = "is a '%' that is not followed by two hexadecimal digits";
+		if (c == '%' && parse_hex_byte(text + i + 1) == -1)
+			return refuse_byte(text, i,
+			    "is a '%' that is not followed by two hexadecimal digits", fault);
 	}
-
-	if (what == NULL)
-		return 0;
-	fault_set_usage(fault, "character %zu of the URL %s", i, what);
-	return advise_about_byte(text + i - 1, fault);
+	return 0;
 }
 
 int
