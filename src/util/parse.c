@@ -186,16 +186,17 @@ add_parts(const char *text, struct sum *sum, struct fault *why)
 		if (*text == '\0' && !first)
 			return fault_refuse(why, "example: 1h30m",
 			    "has no unit after its last number");
+		if (*text == '\0') {
+			add_part(sum, &d, SECOND);
+			return 0;
+		}
 
-		size_t len = strspn(text, " \t");
-		int64_t unit = *text == '\0' ? SECOND : 0;
-		text += len;
-		len = strcspn(text, "0123456789., \t");
+		text += strspn(text, " \t");
+		size_t len = strcspn(text, "0123456789., \t");
 		if (len == 1 && *text == 'M')
 			return fault_refuse(why, "write m for minutes",
 			    "has the unit M, which could mean minutes or months");
-		if (unit == 0)
-			unit = get_unit_ns(text, len);
+		int64_t unit = get_unit_ns(text, len);
 		if (unit == VARIES)
 			return fault_refuse(why, "write days: 30d",
 			    "has months or years, whose length varies");

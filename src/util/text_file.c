@@ -122,17 +122,17 @@ clean_lines(char *text, size_t len, enum text_file_part part, struct fault *faul
 static int
 resize(char **buffer, size_t len, size_t size, struct fault *fault)
 {
-	char *old = *buffer;
+	char *resized = malloc(size);
 
-	if ((*buffer = malloc(size)) == NULL) {
-		*buffer = old;
+	if (resized == NULL)
 		return fault_set_no_memory(fault);
+
+	if (*buffer != NULL) {
+		memcpy(resized, *buffer, len);
+		explicit_bzero(*buffer, len);
 	}
-	if (old != NULL) {
-		memcpy(*buffer, old, len);
-		explicit_bzero(old, len);
-	}
-	free(old);
+	free(*buffer);
+	*buffer = resized;
 	return 0;
 }
 
