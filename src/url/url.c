@@ -203,8 +203,7 @@ url_parse(const char *text, struct endpoint *ep, struct fault *fault)
 {
 	struct span rest;
 
-	memset(ep, 0, sizeof(*ep));
-	ep->db = URL_DB_UNSET;
+	*ep = (struct endpoint) { .db = URL_DB_UNSET };
 
 	if (!url_scheme_parse(text, ep, &rest)) {
 		url_scheme_explain_unknown(text, fault);

@@ -37,12 +37,11 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 {
 	static const struct itimerspec every = { { 0, AGAIN_US * 1000 }, { 0, FIRST_US * 1000 } };
 	static const struct itimerval every_us = { { 0, AGAIN_US }, { 0, FIRST_US } };
-	struct sigaction act = { .sa_flags = SA_SIGINFO }, old_act;
+	struct sigaction act = { .sa_sigaction = on_signal, .sa_flags = SA_SIGINFO }, old_act;
 	struct itimerval old_alarm;
 	sigset_t set, old_mask, pending;
 
 	/* These calls can't fail with these arguments. */
-	act.sa_sigaction = on_signal;
 	sigpending(&pending);
 	foreign = timer == NULL && sigismember(&pending, number) == 1;
 	sigaction(number, &act, &old_act);
@@ -75,13 +74,12 @@ write_with_timer(int fd, const void *data, size_t len, int number, const timer_t
 ssize_t
 timed_write(int fd, const void *data, size_t len)
 {
-	struct sigevent event = { .sigev_notify = SIGEV_SIGNAL };
+	struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = TIMER_SIGNAL };
 	timer_t timer;
 	ssize_t n;
 
 	/* There is no such timer under "ulimit -i 0", or in qemu-user.  Then
 	 * borrow the one of alarm(2), which the caller of rlock may have set. */
-	event.sigev_signo = TIMER_SIGNAL;
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)
 		n = write_with_timer(fd, data, len, TIMER_SIGNAL, &timer);
 	else
