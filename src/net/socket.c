@@ -69,7 +69,46 @@ struct socket {
 };
 
 static void start_next_attempt(struct socket *);
-static int start_connect(const struct address *);
+
+/* TCP_NODELAY makes requests faster.  Keepalive probes stop firewalls from dropping an idle
+ * connection, and detect within 7 seconds that the server's host is down.  If that host has
+ * rebooted, the next probe fails, early enough for the holder to stop its command within the
+ * recovery time.  Errors are ignored, since rlock also works without these options. */
+static void
+set_tcp_options(int fd)
+{
+	static const struct {
+		int level, name, value;
+	} options[] = {
+		{ IPPROTO_TCP, TCP_NODELAY, 1 },
+		{ SOL_SOCKET, SO_KEEPALIVE, 1 },
+		{ IPPROTO_TCP, TCP_KEEPIDLE, 2 },
+		{ IPPROTO_TCP, TCP_KEEPINTVL, 1 },
+		{ IPPROTO_TCP, TCP_KEEPCNT, 5 },
+	};
+
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
+		    sizeof(options[i].value));
+}
+
+static int
+start_connect(const struct address *address)
+{
+	int fd = socket(address->u.sa.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd == -1)
+		return -1;
+	if (address->u.sa.sa_family != AF_UNIX)
+		set_tcp_options(fd);
+
+	if (connect(fd, &address->u.sa, address->len) == -1 && errno != EINPROGRESS) {
+		int saved = errno;
+		close(fd);
+		errno = saved;
+		return -1;
+	}
+	return fd;
+}
 
 static void
 unwatch_and_close(struct socket *s, struct loop_watch *w)
@@ -237,46 +276,6 @@ socket_on_attempt_done(void *arg, short revents)
 	unwatch_and_close(s, &a->watch);
 	note_connect_error(s, error);
 	try_next_or_report_failure(s);
-}
-
-/* TCP_NODELAY makes requests faster.  Keepalive probes stop firewalls from dropping an idle
- * connection, and detect within 7 seconds that the server's host is down.  If that host has
- * rebooted, the next probe fails, early enough for the holder to stop its command within the
- * recovery time.  Errors are ignored, since rlock also works without these options. */
-static void
-set_tcp_options(int fd)
-{
-	static const struct {
-		int level, name, value;
-	} options[] = {
-		{ IPPROTO_TCP, TCP_NODELAY, 1 },
-		{ SOL_SOCKET, SO_KEEPALIVE, 1 },
-		{ IPPROTO_TCP, TCP_KEEPIDLE, 2 },
-		{ IPPROTO_TCP, TCP_KEEPINTVL, 1 },
-		{ IPPROTO_TCP, TCP_KEEPCNT, 5 },
-	};
-
-	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
-		(void)setsockopt(fd, options[i].level, options[i].name, &options[i].value,
-		    sizeof(options[i].value));
-}
-
-static int
-start_connect(const struct address *address)
-{
-	int fd = socket(address->u.sa.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd == -1)
-		return -1;
-	if (address->u.sa.sa_family != AF_UNIX)
-		set_tcp_options(fd);
-
-	if (connect(fd, &address->u.sa, address->len) == -1 && errno != EINPROGRESS) {
-		int saved = errno;
-		close(fd);
-		errno = saved;
-		return -1;
-	}
-	return fd;
 }
 
 /* Start to connect to the next address.  If that fails at once, go on with the one after it. */
