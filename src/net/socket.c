@@ -220,14 +220,13 @@ keep_connected_attempt(struct socket *s, struct attempt *a)
 	loop_timer_set(s->loop, &s->probe_timer, system_now_plus(s->patience_ms));
 }
 
-static int
-count_open_attempts(const struct socket *s)
+static bool
+has_open_attempt(const struct socket *s)
 {
-	int n = 0;
-
 	for (int i = 0; i < ADDRESSES_MAX; i++)
-		n += s->attempts[i].watch.fd != -1;
-	return n;
+		if (s->attempts[i].watch.fd != -1)
+			return true;
+	return false;
 }
 
 static void
@@ -253,7 +252,7 @@ try_next_or_report_failure(struct socket *s)
 {
 	if (s->next < s->addresses.count)
 		start_next_attempt(s);
-	else if (count_open_attempts(s) == 0 && s->resolve == NULL)
+	else if (!has_open_attempt(s) && s->resolve == NULL)
 		s->handlers->failed(s->arg, &s->fault);
 }
 
@@ -302,7 +301,7 @@ start_next_attempt(struct socket *s)
 
 	/* If all attempts have failed, let the timer report that: no handler may be called before
 	   socket_open returns. */
-	if (count_open_attempts(s) == 0 && s->resolve == NULL)
+	if (!has_open_attempt(s) && s->resolve == NULL)
 		loop_timer_set(s->loop, &s->timer, system_now());
 }
 
@@ -498,7 +497,7 @@ socket_discard_unsent(struct socket *s)
 bool
 socket_waits_for_dns(const struct socket *s)
 {
-	return s->resolve != NULL && count_open_attempts(s) == 0;
+	return s->resolve != NULL && !has_open_attempt(s);
 }
 
 const char *
