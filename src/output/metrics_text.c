@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "util/array.h"
+#include "util/span.h"
 
 #define HEAD "# Written by rlock --metrics; version 1.\n"
 #define THOUSANDTHS_MAX (INT64_MAX / 4)
@@ -132,10 +133,11 @@ read_sample(struct metrics_text *s, const char *line, const char *end, const cha
 	if (close == NULL || end - close < 3 || close[1] != ' ')
 		return -1;
 
-	size_t len = (size_t)(open - line), def;
-	for (def = 0; def < s->def_count; def++)
-		if (strlen(s->defs[def].name) == len && memcmp(s->defs[def].name, line, len) == 0)
-			break;
+	const struct span name = { line, (size_t)(open - line) };
+	size_t def = 0;
+
+	while (def < s->def_count && !span_equals(name, s->defs[def].name))
+		def++;
 	if (def == s->def_count)
 		return -1;
 
@@ -155,7 +157,7 @@ metrics_text_parse(struct metrics_text *s, const char *text, size_t len, const c
 	*why = "it was not written by rlock";
 	if (len == 0)
 		return 0;
-	if (len < strlen(HEAD) || memcmp(text, HEAD, strlen(HEAD)) != 0)
+	if (!span_begins_with((struct span) { text, len }, HEAD))
 		return -1;
 
 	*why = "it is damaged";

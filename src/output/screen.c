@@ -2,10 +2,9 @@
 #include "output/screen.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "util/parse.h"
+#include "util/span.h"
 #include "util/system.h"
 #include "util/text.h"
 
@@ -38,17 +37,14 @@ screen_can_redraw(const struct log *log)
 void
 screen_put_colored(struct buf *out, struct screen screen, const char *text, size_t len)
 {
-	size_t word = 0;
+	struct span rest;
+	const struct span word = span_until((struct span) { text, len }, " ,", &rest);
 
-	while (word < len && text[word] != ' ' && text[word] != ',')
-		word++;
-
-	if (screen.has_color && parse_is_one_of(text, word, "warn fail failed overdue")) {
-		buf_printf(out, "%s%.*s" PLAIN, text[0] == 'w' ? YELLOW : RED, (int)word, text);
-		text += word;
-		len -= word;
-	}
-	buf_put(out, text, len);
+	if (screen.has_color && span_is_one_of(word, "warn fail failed overdue")) {
+		buf_printf(out, "%s%.*s" PLAIN, text[0] == 'w' ? YELLOW : RED, (int)word.len, text);
+		buf_put(out, rest.at, rest.len);
+	} else
+		buf_put(out, text, len);
 }
 
 void
