@@ -47,12 +47,9 @@ section_notes_open(int64_t byte)
 	if (dir == NULL)
 		return -1;
 
+	const struct dirent *entry;
 	int fd = -1;
-	while (fd == -1) {
-		const struct dirent *entry = readdir(dir);
-		if (entry == NULL)
-			break;
-
+	while (fd == -1 && (entry = readdir(dir)) != NULL) {
 		char target[100];
 		ssize_t n = readlinkat(dirfd(dir), entry->d_name, target, sizeof(target));
 		if (n > 0 && memmem(target, (size_t)n, name, strlen(name)) != NULL)
