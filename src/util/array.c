@@ -31,9 +31,13 @@ array_append(void *address_of_items, size_t *count, size_t size)
 	if (*count == 0 || *count == room_for(*count)) {
 		size_t bytes;
 
-		if (ckd_mul(&bytes, room_for(*count + 1), size) ||
-		    (items = realloc(items, bytes)) == NULL)
+		if (ckd_mul(&bytes, room_for(*count + 1), size))
 			return NULL;
+		char *larger = realloc(items, bytes);
+		if (larger == NULL)
+			return NULL;
+
+		items = larger;
 		memcpy(address_of_items, &items, sizeof(items));
 	}
 	return memset(items + size * (*count)++, 0, size);

@@ -40,7 +40,7 @@ const char *file_absolute_path(const char *path, char out[PATH_MAX]);
 
 /* Do these results of stat(2) describe the same file?  This is inline because some files set
  * _FILE_OFFSET_BITS, which changes struct stat on 32-bit systems. */
-static inline bool
+[[maybe_unused]] static inline bool
 file_is_same(const struct stat *a, const struct stat *b)
 {
 	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
