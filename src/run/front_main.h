@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * front_main: what "rlock -k KEY -- COMMAND" does in the process that the user has started.  This
- * process, the front, forks and guards the worker, and reports how the run ended.
+ * process, the front, has process/guard fork and guard the worker, and reports how the run ended.
  */
 #ifndef RLOCK_FRONT_MAIN_H
 #define RLOCK_FRONT_MAIN_H
