@@ -1,9 +1,10 @@
--- hand_over.lua: like release_fast.lua, but if somebody waits, it grants the exclusive lock to the
--- first waiter.
+-- hand_over.lua: like release_fast.lua, but if somebody waits, it tries to grant the lock to the
+-- first waiter, who may ask for an exclusive or a shared lock.
 -- include: grant.lua
 -- function release: release_fast.lua
 --
--- KEYS, ARGV and the answers are as for release_fast.lua, with the key of outage.lua, and:
+-- KEYS and ARGV are as for release_fast.lua, and KEYS[4] is the hold-back (outage.lua).  There is
+-- one more answer:
 --   {RELEASED_MORE_WAITERS}  The first waiter has the lock.  Call release.lua for the other waiters.
 local call, lock_key = redis.call, KEYS[1]
 local answer = release()

@@ -1,8 +1,9 @@
 -- once.lua: remembers the success of a run with --once, so that later runs are skipped.
 -- include: lock_state.lua
 --
--- done_key is a string, the marker 'ENDED RUN TOKEN': when the command ended by this server's clock
--- and how long it took, both in ms, and the token of its run.  It expires after the time of --once.
+-- done_key holds the marker, a string of three fields with spaces between them: when the command
+-- ended by this server's clock, how long it took (both in ms), and the token of its run.  The key
+-- expires after the time of --once.
 
 -- Is a run to be skipped because its command has already succeeded?  `once` is '1' if the run uses
 -- --once.
