@@ -28,7 +28,7 @@ none_ask(struct backend *b, const struct question *q, size_t, int64_t)
 {
 	struct none *n = (struct none *)b;
 
-	/* A run asks about one lock. */
+	/* Ignore the count, because a run asks about one lock at a time. */
 	n->lock = q->lock;
 	n->answer = (struct answer) { .op = q->op, .verdict = VERDICT_OK, .sent_at = system_now() };
 	loop_timer_set(n->loop, &n->timer, n->answer.sent_at);

@@ -24,7 +24,8 @@ struct job_why {
 	enum job_reason	 reason;
 	int64_t		 at_ms;		/* the last start; for REASON_WAITING and
 					   REASON_UNSTARTED, when that state began */
-	const char	*blocker;	/* REASON_BLOCKED: the token, which belongs to the status */
+	const char	*blocker;	/* REASON_BLOCKED: the earlier holder's token; it points
+					   into the struct lock_status */
 };
 
 struct job_why job_why_find(const struct lock_status *s);

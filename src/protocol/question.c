@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "protocol/question.h"
 
-/* For LOCK_ACQUIRE_NOW and LOCK_RELEASE, the database and the digest also depend on the question
- * (see request_needs_database and has_digest in request.c). */
+/* For LOCK_ACQUIRE_NOW and LOCK_RELEASE, the traits OP_ANY_DB and OP_DIGEST do not decide alone:
+ * request_needs_database and has_digest in request.c also look at the question. */
 static const struct {
 	enum op_kind kind;
 	enum op_reply reply;
