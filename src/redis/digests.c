@@ -17,7 +17,8 @@ digests_assume(const struct endpoint *e)
 enum digests
 digests_read_permission(const struct endpoint *e, const struct reply *reply)
 {
-	/* If the server cannot tell, assume that only the default user may run all commands. */
+	/* If the script could not check the permission, assume that only the default user may run
+	 * EVALSHA. */
 	bool is_default_user = e->user == NULL || strcmp(e->user, "default") == 0;
 
 	if (reply_error(reply) != NULL)

@@ -23,11 +23,13 @@ enum digests digests_assume(const struct endpoint *e);
 /* What the reply to may_use_digests.lua says.  After an error, it is DIGESTS_UNKNOWN. */
 enum digests digests_read_permission(const struct endpoint *e, const struct reply *reply);
 
-/* Is it worth a round trip to wait for the permission, before `count` such requests are sent? */
+/* `count` requests like `request` are about to be sent.  Are their scripts so long that it pays to
+ * wait a round trip for the permission to use digests? */
 bool digests_are_worth_waiting(const struct request *request, size_t count);
 
-/* A request with a digest has got these errors, as in the handler `answer` of struct conn_handlers.
- * Returns whether it has to be repeated with the whole script, and updates *digests. */
+/* A request with a digest has been answered.  `error` is the error in its reply, and
+ * subscribe_error the server's refusal to subscribe; either may be NULL.  Returns whether the
+ * request has to be repeated with the whole script, and updates *digests. */
 bool digests_note_error(enum digests *digests, const char *error, const char *subscribe_error);
 
 #endif

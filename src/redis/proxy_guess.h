@@ -23,7 +23,7 @@ struct proxy_guess {
 /* What was under way when the server closed a connection. */
 struct proxy_guess_close {
 	const char	*server_name;	/* for a message */
-	bool		 at_first_login; /* a login, and the server has never answered */
+	bool		 at_first_login; /* a login to a server that has never answered */
 	bool		 at_subscription;
 	bool		 at_digest;
 	bool		 is_only_try;	/* the caller would not ask again */

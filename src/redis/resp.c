@@ -19,7 +19,8 @@
 
 #define LINE_MAX_KIB 64
 #define REPLY_MAX_MIB 64
-/* Each value counts with this many bytes more, for the memory that it takes. */
+/* Each element of an array adds this many bytes to the size of its reply, for the memory that
+ * hiredis allocates for it. */
 #define VALUE_BYTES 64
 /* hiredis frees nested arrays by recursion, which overflows the stack if they are too deep. */
 #define DEPTH_MAX 8
@@ -31,12 +32,12 @@ struct resp_parser {
 	/* The reply that is arriving: */
 	int64_t size;
 	int depth; /* how many arrays are open */
-	/* for each of those arrays, the values that have not begun yet */
+	/* for each open array, how many of its values have not begun yet */
 	int64_t values_due[DEPTH_MAX];
 	size_t string_left; /* bytes until the current string has ended */
 	size_t line_len;
 	char line[24]; /* the beginning of the current line */
-	char last;     /* its last byte so far */
+	char last;     /* the last byte of the current line so far */
 };
 
 static const redisReply *
@@ -87,7 +88,8 @@ refuse_other_protocol(struct resp_parser *p)
 	return -1;
 }
 
-/* A line has ended.  Count it, and what it announces. */
+/* A line has ended.  Add its length to the size of the reply, and also the size of the string or
+ * array that it announces. */
 static int
 measure_line(struct resp_parser *p)
 {

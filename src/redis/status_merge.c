@@ -38,7 +38,8 @@ count_servers_with(const struct status_merge *m, const char *token)
 }
 
 /* A run that has joined the lock can have a majority although the servers disagree on its outer
- * run.  Returns the status with the fewest holders among those with such a run, or NULL. */
+ * run.  Among the statuses that list a holder with a majority, returns the one with the fewest
+ * holders, or NULL. */
 static const struct lock_status *
 find_status_with_common_holder(const struct status_merge *m)
 {
@@ -119,8 +120,8 @@ add_missing_holders(const struct status_merge *m, struct lock_status *to,
 }
 
 /* A lock with nested runs has several holders, and choose_status compares only the first.  `status`
- * may therefore come from a server that lacks one of the others, which --id and --note would not
- * find.  Add those holders from the other answers. */
+ * may therefore come from a server that lacks one of the other holders, and --id and --note would
+ * not find that holder.  Add the missing holders from the other answers. */
 static int
 collect_holders(const struct status_merge *m, struct lock_status *status)
 {

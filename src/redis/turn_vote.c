@@ -62,11 +62,11 @@ turn_vote_is_open(const struct turn_vote *v, const enum vote *votes)
 	    count + open >= majority_size(v->count);
 }
 
-/* A waiter takes a new parent only if a majority names it.  The other servers have no record that
- * it has waited below that parent, so if the parent ended normally, they would answer that it has
- * lost the lock.  A waiter keeps its old parent as long as any server names it.  An elder
- * (scripts/join.lua) is only one more holder that the waiter may join, so it is enough that one
- * server names it. */
+/* A waiter takes a new parent only if a majority names it.  A server that does not name the parent
+ * has no record that the waiter has waited below it.  If the parent ended normally, such a server
+ * would answer that the waiter has lost the lock.  A waiter keeps its old parent as long as any
+ * server names it.  An elder, the ancestor that the waiter joins if its parent ends, is only one
+ * more holder that it may join, so it is enough that one server names the elder. */
 void
 turn_vote_put_wait(const struct turn_vote *v, const struct grant *known, struct answer *answer)
 {
