@@ -20,7 +20,7 @@
 
 struct client {
 	const struct config	*cfg;
-	struct log		 log;	/* its lines name only this lock */
+	struct log		 log;	/* for messages, which name only this client's lock */
 	struct token_holder	 self;
 	struct loop		*loop;
 	bool			 shares_loop;
@@ -31,20 +31,21 @@ struct client {
 	bool			 is_trial;	/* a test lock of --doctor: no command runs */
 };
 
-/* In what a client differs from the options.  All fields may be zero. */
+/* The settings in which a client differs from the command line's options.  All fields may be
+ * zero. */
 struct client_params {
 	const char	*key;		/* instead of the first -k */
 	/* --once, --every, --history and --fence do not apply to this lock. */
 	bool		 is_extra_key;
 	const struct endpoint *server;	/* instead of the servers of the options */
-	pid_t		 pid;		/* for tokens, instead of this process */
+	pid_t		 pid;		/* the process ID in tokens, instead of rlock's own */
 	bool		 can_stop;	/* the holder obeys --stop */
 	/* The loop of another client with the same servers.  That client has
 	 * checked their settings, and printed any warnings. */
 	struct loop	*loop;
 };
 
-/* Nothing is sent yet.  cfg, and what params points to, have to outlive the
+/* Set up a client, without sending anything.  cfg, and what params points to, have to outlive the
  * client.  Returns 0, or -1 and a fault.  Call client_destroy in both cases. */
 int client_init(struct client *c, const struct config *cfg,
     const struct client_params *params, struct fault *fault);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * name_cache: remembers the newest addresses of each host name, for the whole process.  A lookup
- * stores its answer here even if nobody waits for it any more, so rlock gets through with a name
- * server that is always too slow.  The cache never takes the place of a lookup, and nothing in it
- * expires.  Any thread may call these functions.
+ * stores its answer here even if nobody waits for it any more, so a later try can connect even if
+ * the name server is always too slow.  The cache never takes the place of a lookup, and nothing in
+ * it expires.  Any thread may call these functions.
  */
 #ifndef RLOCK_NAME_CACHE_H
 #define RLOCK_NAME_CACHE_H
@@ -12,11 +12,13 @@
 
 #include "net/addresses.h"
 
-/* Returns a number for the lookups of one attempt to connect, or -1 if there is no memory. */
+/* Begin a round, that is, the lookups of the host for one attempt to connect.  Returns the number
+ * of the round, or -1 if there is no memory. */
 int64_t name_cache_begin_round(const char *host);
 
-/* Store an answer of that round.  It replaces those of earlier rounds, and adds to those of its
- * own.  It is ignored if a later round already has an answer. */
+/* Store the addresses that a lookup of this round has found.  They replace the addresses from
+ * earlier rounds, and add to those from the same round.  They are ignored if a later round has
+ * already stored some. */
 void name_cache_store(const char *host, int64_t round, const struct addresses *found);
 
 /* Append the remembered addresses of the host, if any, to the list. */

@@ -27,8 +27,8 @@
 /* If the first lookup takes longer than this, separate lookups for IPv4 and IPv6 start. */
 #define SLOW_MS 250
 
-/* Once one of those has found addresses, the other has this long to add its own, since only one
- * family may work (RFC 8305, section 3). */
+/* Once the lookup for IPv4 or IPv6 has found addresses, the other one has this long to add its own,
+ * since perhaps only one family works (RFC 8305, section 3). */
 #define OTHER_FAMILY_MS 50
 
 /* What a thread is to look up.  The thread frees it. */
@@ -55,7 +55,7 @@ struct resolve {
 	int writing_end;	       /* each thread gets a copy of this end of the pipe */
 	int running;		       /* threads that have not written a result yet */
 	struct loop_timer timer;       /* starts more threads if the first is slow */
-	struct loop_timer found_timer; /* is set once there are addresses */
+	struct loop_timer found_timer; /* limits the wait for the other address family */
 };
 
 /* glibc waits 5 s for a dead name server before it asks the next one, which is longer than
@@ -90,7 +90,8 @@ lookup_thread(void *arg)
 	struct addrinfo *list = NULL;
 	struct result result = { .family = lookup->family };
 
-	/* The first thread keeps the system's timeout, for a name server that is only slow. */
+	/* The first thread (AF_UNSPEC) keeps the system's timeout, so that it still gets the answer
+	 * of a name server that is slow but works. */
 	if (lookup->family != AF_UNSPEC)
 		shorten_resolver_timeout();
 

@@ -5,15 +5,17 @@
 
 #include "util/system.h"
 
-/* One probe can overtake a request, because Redis writes its replies at the end of a round of its
- * event loop, and needs several rounds for a handshake or a long script. */
+/* This many probes have to get a reaction before the older connection counts as overtaken.  One
+ * probe can overtake a request even on the same server, because Redis writes its replies at the end
+ * of a pass through its event loop, and needs several passes for a handshake or a long script. */
 #define REACTIONS_NEEDED 3
 
 /* After a reaction, the older connection gets this much time to catch up. */
 #define GAP_MS 100
 
-/* A late answer shows that the server is overloaded, not frozen.  The probes of a few hundred runs
- * would take half of its time, so they pause for this long. */
+/* A late answer on the older connection shows that the server is overloaded, not frozen.  The
+ * probes of a few hundred runs would take half of the server's time, so they pause for this
+ * long. */
 #define QUIET_MS 15000
 
 static void
@@ -25,7 +27,8 @@ close_probe(struct route_probe *p)
 	p->has_sent = false;
 }
 
-/* A probe that fails counts, too, since it gives no reason to keep waiting. */
+/* Count a reaction to a probe.  A probe that fails counts, too, since it gives no reason to keep
+ * waiting on the older connection. */
 static void
 note_reaction(struct route_probe *p)
 {

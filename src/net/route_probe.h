@@ -38,8 +38,9 @@ void route_probe_start(struct route_probe *p);
 /* Forget all probes. */
 void route_probe_cancel(struct route_probe *p);
 
-/* Call this when the older connection has had an event.  It forgets all probes.  If there were any,
- * the server was only slow, so route_probe_start does nothing for a while. */
+/* Call this when the connection on which rlock waits for an answer has had an event.  This forgets
+ * all probes.  If there were any, the server was only slow, so route_probe_start does nothing for a
+ * while. */
 void route_probe_stop(struct route_probe *p);
 
 #endif

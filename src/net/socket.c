@@ -62,10 +62,10 @@ struct socket {
 	int fd;			    /* the connected socket, or -1 */
 	struct tls *tls;	    /* NULL: no TLS */
 	const struct address *peer; /* the address of the connected socket */
-	struct loop_watch probe;    /* its fd is -1 if there is no probe */
+	struct loop_watch probe;    /* the connection that sends PING without TLS, or fd -1 */
 	struct loop_timer probe_timer;
 	int64_t patience_ms; /* how long an answer to the handshake may take */
-	bool speaks_plain;   /* the server has answered the probe */
+	bool speaks_plain;   /* the server has answered a PING without TLS */
 };
 
 static void start_next_attempt(struct socket *);
@@ -127,7 +127,7 @@ socket_on_probe_ready(void *arg, short)
 	struct socket *s = arg;
 	char reply[16] = "";
 
-	/* send and recv report any error. */
+	/* Ignore the events from poll(2): send and recv report any error. */
 	if (s->probe.events == POLLOUT) {
 		s->probe.events = POLLIN;
 		(void)send(s->probe.fd, "PING\r\n", 6, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -232,8 +232,9 @@ has_open_attempt(const struct socket *s)
 static void
 note_connect_error(struct socket *s, int error)
 {
-	/* Other users may hold locks through a socket that this user may not open, so that is not an
-	 * outage.  A retry can still help: a new socket may get its permissions a moment late. */
+	/* This user may not open the Unix socket, but other users may hold locks through it, so
+	 * this is not an outage.  A retry can still help: a new socket may get its permissions a
+	 * moment late. */
 	if (error == EACCES && s->endpoint->kind == ENDPOINT_UNIX) {
 		fault_set_advised(&s->fault, FAULT_TURNED_AWAY,
 		    "this user needs access to the socket and its directory", "%s",

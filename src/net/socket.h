@@ -54,8 +54,9 @@ ssize_t socket_recv(struct socket *s, void *data, size_t cap);
  * dies now, the keepalive probes break the connection. */
 bool socket_is_acknowledged(const struct socket *s);
 
-/* If the last byte has never left this host, makes socket_close discard it, and returns true.
- * Otherwise the kernel would go on sending for minutes.  Always false for a Unix socket. */
+/* If some bytes from socket_send have not left this host yet, makes socket_close discard them, and
+ * returns true.  Otherwise the kernel would go on sending them for minutes after the close.  Always
+ * false for a Unix socket. */
 bool socket_discard_unsent(struct socket *s);
 
 /* Is a lookup under way, with no address to try in the meantime? */

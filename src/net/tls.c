@@ -21,26 +21,26 @@
 #include "net/tls_identity.h"
 #include "net/tls_trust.h"
 
-/* More encrypted bytes than this stay in the socket, so that a server that
- * never stops sending can neither fill the memory nor hold up the loop. */
+/* Once OpenSSL has this many encrypted bytes to read, the rest stays in the socket, so that a
+ * server that never stops sending can neither fill the memory nor hold up the loop. */
 #define RECEIVED_MAX 65536
 
 struct tls {
-	char server[300]; /* "<HOST:PORT>", for shared.proven */
+	char server[300]; /* "<HOST:PORT>": this server's entry in shared.proven */
 	SSL *ssl;
 	BIO *in, *out;		 /* encrypted bytes from and to the server */
-	struct buf names;	 /* as tls_trust_check takes them */
+	struct buf names;	 /* accepted names for the certificate, each followed by a NUL */
 	struct buf unsent;	 /* encrypted bytes that the socket has not taken */
 	int first_byte;		 /* the first byte that the server has sent, or -1 */
 	int verdict;		 /* X509_V_OK, or why the server's certificate is not trusted */
 	int alert;		 /* the first fatal alert of either side, or -1 */
 	bool server_has_alerted; /* that alert came from the server */
-	bool wants_certificate;	 /* the server has asked for one */
+	bool wants_certificate;	 /* the server has asked for a client certificate */
 	bool has_spoken_last;	 /* rlock has sent the last message of the handshake */
 	bool handshake_done;
 	bool has_received;  /* the server has sent data after the handshake */
 	bool ended;	    /* the server has closed the connection */
-	int error;	    /* the errno value with which it broke, or 0 */
+	int error;	    /* the errno value with which the connection broke, or 0 */
 	struct fault fault; /* why TLS has failed; FAULT_NONE if it has not */
 };
 
@@ -130,8 +130,8 @@ new_context(void)
 	/* To free all of OpenSSL's memory at the exit would only take time. */
 	uint64_t options = OPENSSL_INIT_NO_ATEXIT;
 
-	/* The system's openssl.cnf is for another OpenSSL, and may name modules
-	 * that a static program cannot load. */
+	/* The static binary has its own OpenSSL.  The system's openssl.cnf is for another one, and
+	 * may name modules that a static binary cannot load. */
 	if (TLS_IS_STATIC)
 		options |= OPENSSL_INIT_NO_LOAD_CONFIG;
 	if (ossl.OPENSSL_init_ssl(options, NULL) != 1)
@@ -371,8 +371,8 @@ tls_fail_as_plain(struct tls *t)
 	    "the server does not speak TLS on this port");
 }
 
-/* The server has asked for a client certificate, and then ended the connection
- * in this way. */
+/* The server has asked for a client certificate, and then ended the connection.  `how` describes
+ * that end, for the message. */
 static void
 fail_for_client_certificate(struct tls *t, const char *how)
 {
@@ -411,8 +411,9 @@ explain_openssl_error(struct tls *t)
 static void
 explain_end(struct tls *t)
 {
-	/* Some servers refuse a client without an alert, and a proxy may drop
-	 * the alert.  If rlock has a certificate, an outage is more likely. */
+	/* Some servers refuse a client that has no certificate by just closing the connection, and
+	 * a proxy may drop the server's alert.  But if rlock has a certificate, an outage is the
+	 * more likely cause. */
 	if (t->wants_certificate && t->has_spoken_last && shared.identity.cert == NULL &&
 	    !has_worked(t))
 		fail_for_client_certificate(t, "it closed the connection");

@@ -31,7 +31,8 @@ bool tls_file_contains(const struct tls_file *f, const char *text);
 int tls_file_fault(const struct tls_file *f, const char *why, const char *advice,
     struct fault *fault);
 
-/* The same for a file that could not be read, or is not in PEM format.  Returns 0 for any other. */
+/* If the file could not be read, or is not in PEM format, set a fault with tls_file_fault, and
+ * return -1.  Otherwise return 0. */
 int tls_file_check(const struct tls_file *f, struct fault *fault);
 
 #endif
