@@ -12,8 +12,9 @@
 struct next_time_record {
 	const char	*schedule;		/* a crontab expression */
 	const char	*zone;			/* may be empty, or only an abbreviation */
-	int64_t		 due_ms, due_after_ms;	/* two scheduled times in a row */
-	int64_t		 expected_ms;		/* another scheduled time, or 0 */
+	int64_t		 due_ms, due_after_ms;	/* the first scheduled time without a success, and
+						 * the next one */
+	int64_t		 expected_ms;		/* the first scheduled time without a start, or 0 */
 };
 
 /* Returns the next scheduled time after now_ms, or -1 if it is not known. */

@@ -2,9 +2,9 @@
 /*
  * schedule: a crontab expression, and the times at which cron(8) starts it.
  *
- * When the clocks change by up to three hours, a fixed time that is skipped is
- * due right after the change, and one that repeats is due once.  An expression
- * whose minute or hour begins with '*' follows the clock.
+ * When the clocks change by up to three hours, a fixed time that is skipped is due right after the
+ * change, and one that repeats is due once.  An expression whose minute or hour begins with '*'
+ * gets no such adjustment: it is due whenever the local time matches.
  */
 #ifndef RLOCK_SCHEDULE_H
 #define RLOCK_SCHEDULE_H
@@ -30,18 +30,19 @@ struct schedule {
 	uint64_t sets[SCHEDULE_FIELDS];	/* bit n is set if the value n matches */
 	bool	 follows_clock;
 	bool	 either_day;	/* the day or the weekday has to match, not both */
-	/* The same for all spellings of these times, in any zone.  Never 0. */
+	/* A checksum of the times that match.  It is the same however the expression spells them,
+	 * and in any time zone.  Never 0. */
 	int64_t	 id;
 	/* The shortest gap between two scheduled times, ignoring daylight saving time. */
 	int64_t	 shortest_ms;
 	char	 zone[SCHEDULE_TEXT_MAX];	/* from CRON_TZ= or TZ=, or "" */
-	char	 text[SCHEDULE_TEXT_MAX];	/* with one blank between words */
+	char	 text[SCHEDULE_TEXT_MAX];	/* the expression, with single spaces */
 };
 
 /* One element of a field's list. */
 struct schedule_range {
 	int	 low, high, step;
-	bool	 lacks_end;	/* as in "5/10" */
+	bool	 lacks_end;	/* it has a start and a step, but no end, as in "5/10" */
 	bool	 wraps;		/* it ends in Sunday as 0, as in "sat-sun", so `high` is 7 */
 };
 
@@ -62,7 +63,8 @@ const char *schedule_find_duration(const char *text);
 /* Returns 0, or -1 and a FAULT_USAGE. */
 int schedule_parse(struct schedule *s, const char *text, struct fault *fault);
 
-/* Reads the element at the beginning of the text.  Returns whether it is valid. */
+/* Reads the first element of a field's comma-separated list, such as "1-5/2".  Returns whether it
+ * is valid. */
 bool schedule_read_range(enum schedule_field field, const char *text, struct schedule_range *range);
 
 /* Finds the period that begins with the last scheduled time up to at_ms, in this time zone (see

@@ -19,14 +19,17 @@
 /* Times are in ms since 1970, by the clock of this host. */
 struct start_time {
 	int64_t		 at_ms;		/* when the run started */
-	int64_t		 effective_ms;	/* normally SCHEDULE_EARLY_MS later; this time decides the period */
+	int64_t		 effective_ms;	/* at_ms + SCHEDULE_EARLY_MS (at_ms with --run-now); this
+					 * time decides the period */
 
 	/* The rest is only for a crontab expression. */
 	int64_t		 grace_ms;	/* --grace, or its default for this period */
-	bool		 fits;		/* at least one time zone fits */
-	/* Across the zones in use: the latest scheduled time up to the start (in `zone`), and the
-	 * earliest after it.  This is the shortest possible period.  With a longer one, a success
-	 * could make rlock skip a run that is due. */
+	bool		 fits;		/* in some candidate time zone, the run started within
+					 * grace_ms after a scheduled time */
+	/* The latest scheduled time up to the start, and the earliest after it, among the time
+	 * zones that fit, or among all candidates if none fits.  These two give the shortest
+	 * possible period.  With a longer one, a success could make rlock skip a run that is due.
+	 * `zone` is the time zone of scheduled_ms. */
 	int64_t		 scheduled_ms, next_ms;
 	char		 zone[ZONE_LABEL_MAX];
 	/* The period that --overdue checks.  It comes from the fitting zone whose next scheduled

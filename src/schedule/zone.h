@@ -30,8 +30,8 @@ bool zone_is_known_place(const char *name);
 bool zone_enter(struct zone *z, const char *name);
 void zone_leave(const struct zone *z);
 
-/* By how many seconds local time is ahead of UTC at `at`, in seconds since
- * 1970.  The result is a whole number of minutes. */
+/* Returns by how many seconds local time is ahead of UTC at the time `at` (seconds since 1970), in
+ * the current time zone of this process.  The result is a multiple of 60. */
 int64_t zone_offset(int64_t at);
 
 /* Writes a name for the time zone that people and other hosts understand.  For a file that is

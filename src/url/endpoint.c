@@ -26,7 +26,8 @@ append_host_and_port(struct buf *out, const char *host, int port)
 {
 	bool ipv6 = strchr(host, ':') != NULL;
 
-	/* Such a name would leave no room for the rest of a message. */
+	/* Cut a name that is longer than DNS allows: it would leave no room for the rest of a
+	 * message. */
 	if (exceeds_name_max(host))
 		buf_printf(out, "%.40s...:%d", host, port);
 	else
@@ -124,7 +125,8 @@ endpoint_is_same(const struct endpoint *a, const struct endpoint *b)
 		if (!text_is_same(a->hosts[i].host, b->hosts[i].host))
 			return false;
 
-	/* display_name always shows the scheme and the ports, but may hide the rest. */
+	/* Comparing display_name covers the scheme and the ports.  But display_name may cut a host
+	 * name, or hide what looks like a password, so compare the other fields, too. */
 	return text_is_same(a->display_name, b->display_name) && text_is_same(a->host, b->host) &&
 	    text_is_same(a->path, b->path) && text_is_same(a->name, b->name) && a->db == b->db;
 }

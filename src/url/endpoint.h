@@ -23,18 +23,18 @@ struct endpoint_host {
 
 enum endpoint_verify { VERIFY_UNSAID, VERIFY_YES, VERIFY_NO };
 
-/* What the parameters of a URL say about TLS.  options/servers adds it to the
- * --tls options, which are the same for all servers. */
+/* What the parameters of a URL say about TLS.  options/servers merges this into the --tls options,
+ * which are the same for all servers. */
 struct endpoint_tls {
 	enum endpoint_verify	 verify;	/* whether to check the certificate */
 	char			*cacert, *cert, *key;	/* paths, or NULL */
 };
 
-/* What has happened so far in this process.  A run has a connection for each lock, and may copy the
- * endpoint, so all copies point to one such struct. */
+/* What this process remembers about a URL.  A run has a connection for each lock, and may copy the
+ * endpoint, so all copies of an endpoint point to the same struct. */
 struct endpoint_shared {
 	bool	 has_answered;	/* any server of the URL has sent a reply */
-	bool	 has_hinted;	/* rlock has told the user that this is the default URL */
+	bool	 has_hinted;	/* rlock has warned that no URL is set, so it uses the default */
 };
 
 struct endpoint {
@@ -52,8 +52,8 @@ struct endpoint {
 	/* From --password-file, the URL or REDISCLI_AUTH.  If none of them gives a password, this
 	 * is "" if `user` is set, and otherwise NULL. */
 	char			*password;
-	/* Where the password comes from, as in "the password in REDISCLI_AUTH"; NULL if the user has
-	 * given none. */
+	/* Where the password comes from, as in "the password in REDISCLI_AUTH"; NULL if the user
+	 * has given none. */
 	const char		*password_origin;
 	bool			 plus_in_password; /* ?password= has a '+', which redis-py decodes
 						      as a space */
@@ -69,7 +69,7 @@ struct endpoint {
 	char			*sentinel_user;
 	char			*sentinel_password;
 	const char		*sentinel_password_origin;
-	char			*sentinel_password_file; /* like password_file */
+	char			*sentinel_password_file; /* its path, or NULL; read at each login */
 	char			*display_name;	/* the URL without user and password,
 						   for messages */
 	bool			 is_default;	/* the user gave no URL, so this is the default */
@@ -93,11 +93,13 @@ bool endpoint_is_serverless(const struct endpoint *ep);
  * to use TLS, although a broken server looks the same.  Otherwise return NULL. */
 const char *endpoint_advice_about_tls(const struct endpoint *ep);
 
-/* For a user who has given each Sentinel its own URL, as Celery wants it. */
+/* Returns the advice to write one URL for all Sentinels, for a user who has given each Sentinel its
+ * own URL, as Celery requires. */
 const char *endpoint_advice_about_sentinels(const struct endpoint *ep);
 
-/* *fault says that `host` cannot be used.  If it is longer than DNS allows, says that instead, and
- * sets saved_errno to ENAMETOOLONG.  Do not refuse such a name earlier: /etc/hosts may have it. */
+/* Call this when *fault says that `host` cannot be used.  If the name is longer than DNS allows,
+ * makes that the cause, and sets saved_errno to ENAMETOOLONG.  Do not refuse such a name before the
+ * lookup: /etc/hosts may have it. */
 void endpoint_explain_long_host(const char *host, struct fault *fault);
 
 #endif

@@ -34,8 +34,8 @@ refuse_misplaced_at(struct fault *fault)
 	    "the URL has an '@' in the wrong place");
 }
 
-/* Parses the URL's path, which may be empty: /DB, or for Sentinel /NAME[/DB].
- * Lettuce and go-redis give the name elsewhere, and then the path is /DB. */
+/* Parses the URL's path, which may be empty: /DB, or for Sentinel /NAME[/DB].  Lettuce and go-redis
+ * give the primary's name after a '#' or in a parameter, and then the path is /DB. */
 static int
 parse_path(struct endpoint *ep, struct span path, struct fault *fault)
 {
@@ -56,9 +56,9 @@ parse_path(struct endpoint *ep, struct span path, struct fault *fault)
 	return url_part_parse_db(ep, path, fault);
 }
 
-/* Takes USER:PASSWORD@ from the beginning of *rest, which has no query.  It ends
- * at the last '@', so a password may contain a raw '@' or '/' wherever the URL
- * cannot be read in another way. */
+/* Takes USER:PASSWORD@ from the beginning of *rest, which has no query.  The login ends at the last
+ * '@', so a password may contain a raw '@' or '/' wherever the URL cannot be read in another
+ * way. */
 static int
 take_userinfo(struct endpoint *ep, struct span *rest, struct fault *fault)
 {
@@ -211,7 +211,8 @@ url_parse(const char *text, struct endpoint *ep, struct fault *fault)
 	}
 	if (url_part_check_bytes(text, find_fragment(ep, rest), fault) == -1 ||
 	    parse_after_scheme(ep, rest, fault) == -1) {
-		/* A list of Sentinel URLs causes all kinds of errors, so report the real cause. */
+		/* If the user has listed one URL for each Sentinel, parsing fails with some
+		 * unrelated error, so report the real cause. */
 		if (ep->kind == ENDPOINT_SENTINEL && span_contains(rest, "://"))
 			fault_refuse(fault, endpoint_advice_about_sentinels(ep),
 			    "the URL has a second '://'");

@@ -4,8 +4,8 @@
 #include <ctype.h>
 #include <string.h>
 
-/* The names are separated by blanks.  A '-' stands for '-', '_', '.' or
- * nothing, and a final '*' for any rest.  The first row that matches counts. */
+/* In each row, the names are separated by spaces.  A '-' stands for '-', '_', '.' or nothing, and a
+ * final '*' for any ending.  The first row that matches counts. */
 static const struct {
 	enum url_parameter meaning;
 	const char *names;
@@ -64,7 +64,7 @@ static const struct {
 	{ PARAM_HARMLESS, "library-name library-version" },
 };
 
-/* Whether the name matches the first of the patterns. */
+/* Whether the name matches `pattern`, which ends at the first space or NUL. */
 static bool
 matches(struct span name, const char *pattern)
 {

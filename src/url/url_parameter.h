@@ -9,13 +9,14 @@
 
 #include "util/span.h"
 
-/* The order matters: url_query.c refuses a parameter in the wrong kind of URL by its group. */
+/* The order matters: url_query.c compares by ranges of these values, to find the parameters that
+ * are only for Sentinels, and those that need TLS. */
 enum url_parameter {
 	PARAM_UNKNOWN,
 	PARAM_HARMLESS,		/* tunes another client, and is ignored */
 	PARAM_DB, PARAM_USER, PARAM_PASSWORD,
 	PARAM_ADDR,		/* one more host */
-	PARAM_KEY_PREFIX,	/* the other client puts it in front of all keys */
+	PARAM_KEY_PREFIX,	/* a prefix that other clients put in front of all keys */
 	/* Only for Sentinels.  PARAM_MASTER_NAME also turns a redis:// URL into
 	 * one for Sentinels, as in go-redis. */
 	PARAM_NAME, PARAM_MASTER_NAME,
@@ -23,10 +24,10 @@ enum url_parameter {
 	/* About TLS. */
 	PARAM_TLS,		/* whether to use TLS */
 	PARAM_VERIFY,		/* whether to check the certificate */
-	PARAM_SKIP_VERIFY,	/* the opposite */
+	PARAM_SKIP_VERIFY,	/* whether to skip the check of the certificate */
 	PARAM_CHECK_HOSTNAME,
-	PARAM_CACERT, PARAM_CERT, PARAM_KEY,	/* from here on, each needs TLS */
-	PARAM_OTHER_TLS		/* rlock cannot obey it */
+	PARAM_CACERT, PARAM_CERT, PARAM_KEY,	/* each of these needs TLS */
+	PARAM_OTHER_TLS		/* any other TLS setting; rlock refuses it */
 };
 
 /* Case does not matter, and client_name, client-name and clientName are one name. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * url_part: parses the hosts, the database and the encoded texts of a URL or of its parameters.
- * Each function returns 0, or -1 and a fault.  url.h says what a fault may quote.
+ * Each function returns 0, or -1 and a fault.  A fault must not quote a password: url.h lists the
+ * parts of a URL that it may quote.
  */
 #ifndef RLOCK_URL_PART_H
 #define RLOCK_URL_PART_H

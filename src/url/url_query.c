@@ -6,8 +6,9 @@
 #include "util/parse.h"
 #include "url/url_part.h"
 
-/* The parameters that turn TLS off, that need TLS, and that turn off the check of the host name.
- * Conflicts can be found only after the last parameter.  Each span is a name, or empty. */
+/* The name of a parameter that turns TLS off, of one that needs TLS, and of one that turns off the
+ * check of the host name; each is empty if the URL has none.  The names are kept because conflicts
+ * can be found only after the last parameter. */
 struct tls_wishes {
 	struct span off, needs_tls, any_host;
 };
@@ -183,8 +184,8 @@ set_parameter(struct endpoint *ep, struct tls_wishes *wishes, struct span name, 
 	return refuse_unknown(name, value, fault);
 }
 
-/* Lettuce also separates parameters with ';'.  A NAME=VALUE after one could name the database or ask
- * for TLS, so it must not get lost in another value. */
+/* Lettuce also separates parameters with ';', but rlock does not.  A NAME=VALUE after a ';' could
+ * name the database or ask for TLS, so it must not silently become part of the value before it. */
 static bool
 may_hide_parameter(struct span value)
 {

@@ -10,7 +10,8 @@
 
 bool url_query_has(struct span query, enum url_parameter wanted);
 
-/* Returns 0, or -1 and a fault.  url.h says what a fault may quote. */
+/* Returns 0, or -1 and a fault, which must not quote a password: url.h lists the parts of a URL
+ * that it may quote. */
 int url_query_parse(struct endpoint *ep, struct span query, struct fault *fault);
 
 #endif

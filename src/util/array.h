@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-/* Returns an array of `count` elements that are filled with zeros, or NULL if there is no memory. */
+/* Returns an array of `count` zero-filled elements, or NULL if there is no memory. */
 void *array_new(size_t count, size_t size);
 
 /* Adds an element that is filled with zeros, increases `count`, and returns the element's address.

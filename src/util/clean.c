@@ -6,13 +6,14 @@
 
 #include "util/text.h"
 
-/* Stray characters around a value.  A function that drops one kind also drops the earlier kinds. */
+/* The kinds of stray characters around a value.  The order matters: a search for one kind also
+ * finds the kinds before it. */
 enum stray_kind { STRAY_LINE, STRAY_BLANK, STRAY_QUOTE };
 
 static const struct stray {
 	enum stray_kind kind;
 	const char *bytes, *name;
-	const char *closed_by; /* for a quote that can open a pair */
+	const char *closed_by; /* the closing quote, if this is an opening one; else NULL */
 } strays[] = {
 	{ STRAY_LINE, "\r", "a carriage return", NULL },
 	{ STRAY_LINE, "\n", "a line feed", NULL },
@@ -113,8 +114,8 @@ clean_word(struct span text)
 	return clean_blanks(clean_quotes(clean_blanks(text)));
 }
 
-/* Whether a URL begins here.  The path of a socket may contain ",/", so a path
- * counts only after a blank. */
+/* Whether text begins with a URL.  The path of a socket may itself contain ",/", so a '/' begins a
+ * new URL only after whitespace, not directly after a comma. */
 static bool
 begins_url(struct span text, bool after_blank)
 {

@@ -15,11 +15,12 @@
  * which any other character may be meant: names, paths and passwords. */
 struct span clean_line(struct span text);
 
-/* Also drops blanks, including the no-break and the invisible ones. */
+/* Like clean_line, but also drops spaces and tabs, including no-break and invisible spaces. */
 struct span clean_blanks(struct span text);
 
-/* Also drops quotes around the whole text, and the blanks inside them.  This is
- * for values that contain none of these: numbers, durations, words and URLs. */
+/* Like clean_blanks, but also drops quotes around the whole text, and the whitespace just inside
+ * them.  This is for values that never have quotes or whitespace at an edge: numbers, durations,
+ * words and URLs. */
 struct span clean_word(struct span text);
 
 /* If the text is in quotes, returns exactly what is between them. */

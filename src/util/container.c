@@ -10,7 +10,8 @@
 
 #define INITS "docker-init podman-init catatonit dumb-init tini tini-static"
 #define CLIENTS "docker docker-compose"
-/* The search runs while the command is being stopped, so it reads at most this many processes. */
+/* container_has_client_under runs while the command is being stopped, so it reads at most this many
+ * processes. */
 #define SEARCHED_MAX 16
 
 static bool

@@ -8,12 +8,13 @@
 
 #include <sys/types.h>
 
-/* Is this process PID 1, or the child of an init such as the one that "docker run --init" adds?
- * When it exits, the kernel then kills all other processes of the container. */
+/* Is this process PID 1, or the child of an init such as the one that "docker run --init" adds?  If
+ * so, the kernel kills all other processes of the container when this process exits. */
 bool container_ends_with_this_process(void);
 
-/* Is `root` or one of its nearest descendants a Docker client, or the zombie of one?  The engine
- * runs the client's container, which rlock can neither signal nor wait for. */
+/* Is `root` or one of its nearest descendants a Docker client, or the zombie of one?  The container
+ * that such a client starts runs under the Docker daemon, so rlock can neither signal it nor wait
+ * for it. */
 bool container_has_client_under(pid_t root);
 
 #endif

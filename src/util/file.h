@@ -17,7 +17,7 @@
  * means that *out would be longer than max bytes. */
 int file_read(int fd, struct buf *out, size_t max);
 
-/* The same for the file at `path`. */
+/* Like file_read, for the file at `path`. */
 int file_read_path(const char *path, struct buf *out, size_t max);
 
 /*
@@ -33,8 +33,8 @@ int file_read_path(const char *path, struct buf *out, size_t max);
  */
 int file_replace(const char *target, const struct buf *text, struct fault *fault);
 
-/* file_leave_directory changes the working directory to /.  After that, file_absolute_path resolves a
- * relative path against the old directory; it returns either `path` or out. */
+/* file_leave_directory changes the working directory to /.  After that, file_absolute_path resolves
+ * a relative path against the old directory; it returns either `path` or out. */
 void file_leave_directory(void);
 const char *file_absolute_path(const char *path, char out[PATH_MAX]);
 

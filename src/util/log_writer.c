@@ -24,15 +24,16 @@
 #define NOT_PAUSED INT64_MIN
 #define WRITE_MS 20	    /* after this time, no further line of the backlog is begun */
 #define FINISH_MS 300	    /* how long log_writer_finish itself waits */
-#define OWN_READER_MS 60000 /* see is_own_reader */
+#define OWN_READER_MS 60000 /* the longest wait for a stderr pipe that is open for reading, too */
 
 /* This state is static, because all logs of a process write to the same stderr. */
 static int64_t paused_until = NOT_PAUSED; /* write nothing before this time */
-static bool is_buffered;		  /* see log_writer_set_buffered */
+static bool is_buffered;		  /* adding a line does not flush the backlog */
 static bool progress_drawn;		  /* the terminal shows a progress line */
 static struct log_writer_backlog own_backlog, *backlog = &own_backlog;
-/* log_writer_let_go_of_pipe sets these O_PATH descriptors.  They serve to reopen the pipe that
- * was stderr, or else the stderr of the other process, through its directory in /proc. */
+/* log_writer_let_go_of_pipe sets these O_PATH descriptors.  closed_pipe serves to reopen the pipe
+ * that was stderr.  other_process is the directory /proc/PID of the process whose stderr gets a
+ * line if that pipe fails. */
 static int closed_pipe = -1, other_process = -1;
 
 /* --- stderr --------------------------------------------------------------- */
@@ -172,12 +173,13 @@ add_to_backlog(const char *line, size_t len, bool needs_v)
 }
 
 /*
- * Each line is a write of its own, so that a pipe does not mix it with the output of others.
- * Returns whether the backlog is empty now.
+ * Writes the backlog to stderr, and returns whether it is empty now.  Each line is a write of its
+ * own, so that a pipe does not mix it with the output of others.
  *
- * Lines that were only buffered are few, so WRITE_MS does not apply while stderr takes them whole.
- * On a busy host, WRITE_MS could pass before they are written, and the rest would then wait for the
- * next flush, which may never come.
+ * If the lines have waited only because the log is buffered, not because stderr was full, they are
+ * few.  So WRITE_MS does not apply as long as stderr takes each of them whole.  On a busy host,
+ * WRITE_MS could pass before they are written, and the rest would then wait for the next flush,
+ * which may never come.
  */
 static bool
 write_backlog(void)
@@ -280,8 +282,8 @@ is_stderr(const void *, int fd)
 	return fd == STDERR_FILENO;
 }
 
-/* This process may stay for long, so it keeps nothing else open: somebody may
- * wait for the end of a pipe, or for a lock on a file. */
+/* This child may wait long for stderr, so it closes all other descriptors: somebody may be waiting
+ * for the end of a pipe, or for a lock on a file, that the child has inherited. */
 static void
 write_backlog_in_child(void)
 {

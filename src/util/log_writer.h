@@ -16,7 +16,7 @@
  * and then the oldest. */
 struct log_writer_backlog {
 	size_t	 len;
-	size_t	 dropped;	/* how many lines */
+	size_t	 dropped;	/* how many lines were dropped */
 	char	 text[32768];
 };
 
@@ -31,12 +31,13 @@ void log_writer_flush(void);
  * a parent can print the lines of its child when the child has ended. */
 void log_writer_move_backlog(struct log_writer_backlog *to);
 
-/* Leaves the shared backlog to the parent, and begins a private one. */
+/* Undoes log_writer_move_backlog: leaves the lines in the shared backlog to the parent, and begins
+ * an empty backlog of this process's own. */
 void log_writer_leave_backlog(void);
 
-/* For a process in the background.  If stderr is a pipe, its reader must not wait for this process.
- * So close it, and open it again for each line.  If nobody reads it any more, the line goes to the
- * stderr of the process `other`. */
+/* For a process that goes on in the background.  If stderr is a pipe, its reader would have to wait
+ * for the end of this process.  So this function closes the pipe, and the log reopens it for each
+ * line.  If the pipe has no reader any more, the line goes to the stderr of the process `other`. */
 void log_writer_let_go_of_pipe(pid_t other);
 
 /* --- for util/log --- */
@@ -52,7 +53,8 @@ size_t log_writer_dropped_lines(void);
 void log_writer_draw_progress(const char *text, size_t len);
 void log_writer_erase_progress(void);
 
-/* Writes the rest of the backlog, or leaves it to a new process: see log_finish. */
+/* Writes the rest of the backlog.  If stderr is still full after a moment, forks a process that
+ * waits and writes it, so that rlock can exit. */
 void log_writer_finish(void);
 
 #endif

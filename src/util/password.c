@@ -12,7 +12,7 @@
 #include "util/file.h"
 #include "util/text_file.h"
 
-#define KEY_LEN_MIN 64 /* an Ed25519 key in base64 */
+#define KEY_LEN_MIN 64 /* the length of an Ed25519 private key in base64 */
 
 /* Returns what follows the longest beginning of the path that exists. */
 static const char *
@@ -48,7 +48,8 @@ password_path_may_be_url(const char *path)
 	    skip_existing_part(path) == path + 2;
 }
 
-/* Somebody may have given the password itself instead of its file. */
+/* Whether a message may show `path`.  The user may have given the password itself instead of the
+ * name of its file. */
 static bool
 is_clearly_a_path(const char *path)
 {

@@ -13,9 +13,9 @@
 
 #include "util/fault.h"
 
-/* Returns the first line of the file, which the caller has to free, or NULL and
- * a fault.  wait_ms is as for text_file_read.  The fault shows the path only if
- * it is clearly not a password. */
+/* Returns the first line of the file, which the caller has to free, or NULL and a fault.  wait_ms
+ * is as for text_file_read.  The fault shows the path only if the path is clearly not the password
+ * itself. */
 char *password_read(const char *path, int64_t *wait_ms, struct fault *fault);
 
 /*
@@ -25,13 +25,13 @@ char *password_read(const char *path, int64_t *wait_ms, struct fault *fault);
  */
 char *password_read_again(const char *path);
 
-/* *fault says that a server has refused `password`.  If the password begins or
- * ends with a blank or a quote, adds that to the text. */
+/* *fault says that a server has refused `password`.  If the password begins or ends with a blank or
+ * a quote, says so in the fault's advice. */
 void password_add_hint(const char *password, struct fault *fault);
 
-/* A secret can end up in place of a path, which must not be printed then.  Could this be a private
- * key, or a URL without a scheme, such as //:PASSWORD@HOST or //HOST:PORT?  A path that exists
- * is neither. */
+/* A user may give a secret where a path belongs, and then no message may show that path.  These
+ * functions say whether `path` could be a private key, or a URL without a scheme, such as
+ * //:PASSWORD@HOST or //HOST:PORT.  A path that exists is neither. */
 bool password_path_may_be_key(const char *path);
 bool password_path_may_be_url(const char *path);
 
@@ -40,7 +40,8 @@ bool password_path_may_be_url(const char *path);
 void password_hide_in_url(char *text);
 
 /* One wrong character in a URL can make its password part of a path or a name.  Overwrites all that
- * follows "password=", and the login in /USER:PASSWORD@..., unless its first component exists. */
+ * follows "password=" with '*'.  Also overwrites the login in /USER:PASSWORD@..., unless the first
+ * component of that path exists as a file. */
 void password_hide_in_path(char *path);
 
 /* Copies the beginning of a word from the command line or the environment to

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* If a quoted text or a substitution begins at `at`, returns the character that ends it, or else 0.
- * `outer` is that character for the enclosing one. */
+ * `outer` is the character that ends the enclosing quoted text or substitution, or 0. */
 static char
 closer_of(const char *at, char outer)
 {
@@ -32,7 +32,7 @@ static size_t
 length_of_word_part(const char *at)
 {
 	char closers[32] = { 0 };
-	bool has_commands[sizeof(closers)] = { false }; /* unlike "$((", where "<<" is a shift */
+	bool has_commands[sizeof(closers)] = { false }; /* not in "$((", where "<<" is a shift */
 	size_t len = 0, depth = 0;
 
 	do {
@@ -61,7 +61,8 @@ length_of_word_part(const char *at)
 	return len;
 }
 
-/* Counts a newline as one byte, even if here-documents follow it. */
+/* Returns the length of the current part.  A newline counts as one byte, even if here-documents
+ * follow it. */
 static size_t
 length_of_part(const struct shell_text *t)
 {

@@ -8,7 +8,7 @@
 
 struct shell_text {
 	const char	*at;		/* the current part, or the final NUL */
-	const char	*line;		/* the first part of its line */
+	const char	*line;		/* where the line of `at` begins */
 	bool		 begins_word;
 };
 
@@ -24,7 +24,8 @@ bool shell_text_is_comment(const struct shell_text *t);
 /* Whether the part is whitespace, a line continuation or a comment. */
 bool shell_text_is_spacing(const struct shell_text *t);
 
-/* Whether a part of the string begins with `wanted`.  For example, "&&>" has no "&>". */
+/* Whether `wanted` occurs in the string at the start of a part, as shell_text_advance divides it.
+ * For example, "&&>" has no "&>", because "&&" is one part. */
 bool shell_text_has(const char *string, const char *wanted);
 
 #endif

@@ -30,7 +30,7 @@ bool span_equals(struct span span, const char *text);
 bool span_begins_with(struct span span, const char *text);
 bool span_ends_with(struct span span, const char *text);
 bool span_contains(struct span span, const char *text);
-bool span_is_one_of(struct span word, const char *words);	/* as parse_is_one_of */
+bool span_is_one_of(struct span word, const char *words);	/* space-separated; ignores case */
 
 /* How many bytes at the beginning of the span occur in set. */
 size_t span_count(struct span span, const char *set);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * system_log: sends lines to /dev/log, as cron.warning.  syslog(3) would block while the daemon
- * hangs, and a lease could expire in that time.  So a line is dropped if the log is missing or full.
+ * hangs, and a lease could expire in that time.  So a line is dropped if the log is missing or
+ * full.
  */
 #ifndef RLOCK_SYSTEM_LOG_H
 #define RLOCK_SYSTEM_LOG_H

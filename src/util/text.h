@@ -16,17 +16,18 @@
  */
 size_t text_char_len(const char *text, size_t len);
 
-/* Returns the first character of text, for which text_char_len has returned char_len, not 0. */
+/* Returns the code point of the first character of text.  char_len is what text_char_len has
+ * returned for that character, and must not be 0. */
 uint32_t text_code_point(const char *text, size_t char_len);
 
 /* Whether the character controls a terminal, changes the direction of the text, or is invisible. */
 bool text_is_control(uint32_t code);
 
 /*
- * Copies text to out.  A line feed, a carriage return and a tab are written as \n, \r and
- * \t, and other control characters (see above) and bytes that are not UTF-8 as \xNN.  A
- * backslash is copied unchanged.  At most cap bytes are written, with a terminating NUL;
- * what does not fit is cut.  Returns the length of the result without the NUL.
+ * Copies text to out.  A line feed, a carriage return and a tab are written as \n, \r and \t, and
+ * other control characters (text_is_control) and bytes that are not UTF-8 as \xNN.  A backslash is
+ * copied unchanged.  At most cap bytes are written, with a terminating NUL; what does not fit is
+ * cut.  Returns the length of the result without the NUL.
  */
 size_t text_escape(char *out, size_t cap, const char *text, size_t len);
 

@@ -52,7 +52,8 @@ wait_for_input(int fd, int64_t *wait_ms, struct fault *fault)
 	return 0;
 }
 
-/* Reads into `bytes` until they number `read_max`, and counts them in *len. */
+/* Reads into `bytes` until it holds read_max bytes, the file ends, or, for TEXT_FILE_FIRST_LINE, a
+ * line is complete.  *len counts the bytes in the buffer. */
 static int
 read_bytes(int fd, enum text_file_part part, int64_t *wait_ms, char *bytes, size_t read_max,
     size_t *len, struct fault *fault)
@@ -83,8 +84,8 @@ read_bytes(int fd, enum text_file_part part, int64_t *wait_ms, char *bytes, size
 	return 0;
 }
 
-/* Turns the `len` bytes at `text` into a string, in place.  Any line may begin with byte order marks,
- * because the text may have been joined from several files. */
+/* Turns the `len` bytes at `text` into a string, in place.  Any line may begin with byte order
+ * marks, because the text may have been joined from several files. */
 static int
 clean_lines(char *text, size_t len, enum text_file_part part, struct fault *fault)
 {
@@ -136,7 +137,8 @@ resize(char **buffer, size_t len, size_t size, struct fault *fault)
 	return 0;
 }
 
-/* One byte beyond the limit shows that a file is too long. */
+/* Reads up to one byte more than the size limit, because that byte shows that a file is too
+ * long. */
 static char *
 read_descriptor(int fd, enum text_file_part part, int64_t *wait_ms, struct fault *fault)
 {

@@ -12,7 +12,8 @@
 #include "util/fault.h"
 
 #define TEXT_FILE_MAX	(1024 * 1024)	/* the most bytes in a file, or in its first line */
-/* The same for a converted crontab.  --crontab can turn a line of 33 bytes into one of 1,006. */
+/* The most bytes with TEXT_FILE_WHOLE_LONG, which is for a crontab that --crontab has converted.
+ * The conversion can turn a line of 33 bytes into one of 1,006. */
 #define TEXT_FILE_LONG_MAX	(64 * TEXT_FILE_MAX)
 
 #define TEXT_FILE_BYTE_ORDER_MARK	"\xef\xbb\xbf"
@@ -30,8 +31,8 @@ enum text_file_part { TEXT_FILE_WHOLE, TEXT_FILE_WHOLE_LONG, TEXT_FILE_FIRST_LIN
 char *text_file_read(const char *path, enum text_file_part part,
     int64_t *wait_ms, struct fault *fault);
 
-/* The same for standard input.  Opening /dev/stdin would fail for a socket, and for another
- * user's pipe, as under sudo. */
+/* Like text_file_read, for standard input.  Passing /dev/stdin to text_file_read would fail for a
+ * socket, and for another user's pipe, as under sudo. */
 char *text_file_read_stdin(enum text_file_part part, struct fault *fault);
 
 #endif

@@ -18,7 +18,7 @@
  * the timer's.  SIGRTMAX itself is reserved by Valgrind. */
 #define TIMER_SIGNAL (SIGRTMAX - 1)
 
-/* The signal was not the timer's, and has to be raised again. */
+/* Set if a signal has arrived that the timer did not send.  It is raised again after the write. */
 static volatile sig_atomic_t foreign;
 
 static void
@@ -78,8 +78,8 @@ timed_write(int fd, const void *data, size_t len)
 	timer_t timer;
 	ssize_t n;
 
-	/* There is no such timer under "ulimit -i 0", or in qemu-user.  Then
-	 * borrow the one of alarm(2), which the caller of rlock may have set. */
+	/* timer_create fails under "ulimit -i 0", and in qemu-user.  In that case, borrow the timer
+	 * of alarm(2), and restore it afterward, because the caller of rlock may have set it. */
 	if (timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)
 		n = write_with_timer(fd, data, len, TIMER_SIGNAL, &timer);
 	else
