@@ -12,11 +12,12 @@
  * can be used with it.  given[n] says whether the line has the option in row n of option_table. */
 int check_options_for_verb(const struct config *cfg, const bool *given, struct fault *fault);
 
-/* Checks all other rules.  *cfg has to be complete. */
+/* Checks the rules that the other two functions here do not.  Call complete_config first. */
 int check_options(const struct config *cfg, struct fault *fault);
 
-/* Refuses the default server with --every, and if a configuration file was read.  Both are signs of
- * several hosts, which would not exclude each other.  *cfg has to be complete. */
+/* If no URL is set, refuses to use the default server on this host with --every, or if a
+ * configuration file was read.  Both suggest that there are several hosts, which would not exclude
+ * each other if each used its own server.  Call complete_config first. */
 int check_options_require_url(const struct config *cfg, struct fault *fault);
 
 #endif

@@ -45,9 +45,10 @@ default_ttl_ms(const struct config *cfg)
 	return CONFIG_TTL_MS;
 }
 
-/* Should the job wait until its period ends?  Not with --on-unreachable: rlock would also wait for
- * an unreachable server, and so delay that action.  The limit keeps scheduled runs from piling up,
- * so a run with --force, which a person starts, does not need it. */
+/* Should the job's wait for the lock be limited to its period?  Not with --on-unreachable: rlock
+ * would wait just as long for an unreachable server, and so delay the action of that option.  The
+ * limit keeps scheduled runs from piling up, so a run with --force, which a person starts, does not
+ * need it. */
 static bool
 needs_default_wait(const struct config *cfg)
 {

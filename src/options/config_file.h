@@ -16,7 +16,7 @@
  */
 int config_file_read(struct config *cfg, const bool *given, struct fault *fault);
 
-/* Does the same for a file that has been read.  Its lines end in LF. */
+/* Like config_file_read, for `text`, which was read from `path`.  Its lines end in LF. */
 int config_file_apply(struct config *cfg, const bool *given, const char *path,
     const char *text, struct fault *fault);
 

@@ -11,8 +11,8 @@
  * --tls-insecure.  With -v, also says where the URL comes from. */
 void notices_print(const struct config *cfg);
 
-/* A server has answered.  If the user has named none, tells a person at a terminal so, once in each
- * process. */
+/* Call this when a server has answered.  If no URL is set, it tells a person at a terminal that
+ * rlock uses the default server, once in each process. */
 void notices_note_answer(const struct config *cfg);
 
 #endif

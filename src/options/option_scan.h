@@ -23,7 +23,7 @@ enum option_found {
 struct typed {
 	const struct option_def *def;	/* NULL if there is no such option */
 	bool		 is_long;
-	int		 at;		/* the index of `word` */
+	int		 at;		/* the index of `word` in argv */
 	const char	*word;		/* the argument in which the option stands */
 	const char	*next;		/* the argument after it, or NULL */
 	char		*value;		/* the option's own argument, or NULL */
@@ -36,7 +36,9 @@ struct typed {
 struct option_scan {
 	int		 count;
 	char		**words;
-	char		 letters[sizeof("+:") + 2 * UCHAR_MAX];	/* no letter occurs twice */
+	char		 letters[sizeof("+:") + 2 * UCHAR_MAX];	/* the short options for
+								   getopt_long: each letter once,
+								   with at most one ':' */
 };
 
 /* Only one scan can be in progress, since getopt_long keeps its state in global variables. */

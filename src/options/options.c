@@ -51,8 +51,9 @@ do_all_steps(struct config *cfg, int argc, char **argv, struct fault *fault)
 	if (read_command_line(cfg, argc, argv, given, fault) == -1)
 		return -1;
 
-	/* --unlock and the verbs after it need neither the variables nor the configuration file.  A
-	 * mistake in those must not keep a script from ending its section with --unlock. */
+	/* VERB_UNLOCK and the verbs after it in enum config_verb need neither the environment nor
+	 * the configuration file.  A mistake in either must not keep a script from ending its
+	 * section with --unlock. */
 	if (cfg->verb >= VERB_UNLOCK)
 		return 0;
 	if (read_settings(cfg, given, fault) == -1 || options_finish(cfg, fault) == -1)

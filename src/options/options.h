@@ -19,9 +19,9 @@
 
 #include "options/config.h"
 
-/* Does all steps, but for VERB_UNLOCK and the verbs after it, only reads the command line.  The
- * strings in *cfg then point into argv and the environment.  But a password in argv is copied and
- * then overwritten, to hide it from ps(1). */
+/* Does all four steps above.  For VERB_UNLOCK and the verbs after it in enum config_verb, it only
+ * reads the command line.  The strings in *cfg point into argv and the environment, except that a
+ * password in argv is copied and then overwritten, to hide it from ps(1). */
 int options_read(struct config *cfg, int argc, char **argv, struct fault *fault);
 
 /* Checks a command line for another host, and so ignores this host's variables, configuration file
@@ -30,12 +30,14 @@ int options_read(struct config *cfg, int argc, char **argv, struct fault *fault)
 int options_check_for_other_host(struct config *cfg, int count, const char *const *words,
     struct fault *fault);
 
-/* Does only step 1, and checks that the options fit the verb.  words[0] is the program.  *cfg gets
- * no command, and without a URL, no server. */
+/* Reads the command line, the environment and the configuration file (step 1), and checks only that
+ * the options fit the verb.  words[0] is the program.  *cfg gets no command, and no server unless a
+ * URL is set. */
 int options_only_read(struct config *cfg, int count, const char *const *words, struct fault *fault);
 
-/* Does steps 2 to 4, but does not require a URL.  On success, *cfg is ready for use.  A pointer in it
- * may be NULL if its option was not given. */
+/* Completes and checks the options, and reads the password files (steps 2 to 4), but does not
+ * require a URL.  On success, *cfg is ready for use.  A pointer in it may be NULL if its option was
+ * not given. */
 int options_finish(struct config *cfg, struct fault *fault);
 
 #endif

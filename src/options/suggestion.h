@@ -36,11 +36,13 @@ const char *suggestion_format(const struct config *cfg, struct suggestion s, cha
 int suggestion_advise(const struct config *cfg, const char *lead, struct suggestion s,
     struct fault *fault);
 
-/* The same for --status.  If `key` is NULL, the command has the placeholder KEY. */
+/* Like suggestion_advise, for the command "rlock --status KEY".  If `key` is NULL, the command has
+ * the placeholder KEY. */
 int suggestion_advise_status(const struct config *cfg, const char *lead, const char *key,
     struct fault *fault);
 
-/* The same for a user who has tried to choose a holder in another way than with --id. */
+/* Advises looking up the holder's ID with --status.  This is for a user who has tried to choose a
+ * holder in another way than with --id. */
 int suggestion_advise_id(const struct config *cfg, struct fault *fault);
 
 #endif

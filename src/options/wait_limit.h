@@ -44,13 +44,13 @@ bool wait_limit_is_single_try(const struct config *cfg, int64_t wait_ms);
 int64_t wait_limit_ends_at(const struct config *cfg, int64_t wait_ms, int64_t started_at, bool holder_seen,
     bool ignore_retry_limit);
 
-/* May a waiter that has waited for waited_ms retry after a failure?  With a single try, it may only
- * retry to reach the server, within a --connect-timeout that the user has set.  Any other waiter
- * gets true, since wait_limit_ends_at is not checked. */
+/* May a waiter that has waited for waited_ms retry after a failure?  With a single try (-n), it may
+ * only retry to reach the server, within a --connect-timeout that the user has set.  For any other
+ * waiter this returns true, and the caller has to check wait_limit_ends_at. */
 bool wait_limit_allows_retry(const struct config *cfg, int64_t wait_ms, int64_t waited_ms, bool holder_seen);
 
-/* Is this fault worth another try while time is left?  A server that refuses writes is worth it
- * only with -w, because that rarely ends within --connect-timeout. */
+/* Is this fault worth another try while time is left?  If the server refuses writes, rlock retries
+ * only with -w, because a server rarely accepts them again within --connect-timeout. */
 bool wait_limit_is_worth_retry(const struct config *cfg, const struct fault *fault);
 
 #endif

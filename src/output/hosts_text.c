@@ -7,8 +7,9 @@
 
 #include "util/text.h"
 
-/* --status shows at most this many current hosts with the most common line, and as many with other
- * lines.  The JSON has all hosts. */
+/* Each host of a job has a "line": the checksums of its command and its schedule.  --status shows
+ * at most this many current hosts with the most common line, and as many with other lines.  The
+ * JSON has all hosts. */
 constexpr int SHOWN_MAX = 10;
 
 const char *
@@ -29,7 +30,8 @@ count_line(const struct lock_status *s, const char *line)
 	return count;
 }
 
-/* Returns the newest current host with the most common line other than `except`, or NULL. */
+/* Returns the newest current host with the most common line (command and schedule), or NULL.  Hosts
+ * whose line is `except` do not count. */
 static const struct job_host *
 find_usual_host(const struct lock_status *s, const char *except)
 {
@@ -75,9 +77,9 @@ put_hosts(struct buf *out, const struct lock_status *s)
 	if (usual == NULL)
 		return;
 
-	/* The most common line may be the outdated one, so the text only says that a host differs,
-	 * and not that it is wrong.  If two lines are equally common, the hosts of both get that
-	 * remark. */
+	/* Most hosts may still have an outdated command or schedule, so the text only says that a
+	 * host differs, and not that it is wrong.  If two variants are equally common, the hosts of
+	 * both get that remark. */
 	const struct job_host *second = find_usual_host(s, usual->line);
 	bool is_tie = second != NULL && count_line(s, second->line) == count_line(s, usual->line);
 	int usual_count = 0, other_count = 0, hidden = 0;

@@ -11,10 +11,11 @@
 
 #define HOSTS_TEXT_MAX 32
 
-/* Writes "3" or "3, differ", and returns `out`. */
+/* Writes the number of hosts that currently start the job, as "3", or as "3, differ" if their
+ * commands or schedules differ.  Returns `out`. */
 const char *hosts_text_count(const struct job *job, char out[HOSTS_TEXT_MAX]);
 
-/* Appends the lines of --status, if there are any. */
+/* Appends the lines "forgot" and "hosts" of --status, if the job has them. */
 void hosts_text_put(struct buf *out, const struct lock_status *s);
 
 #endif

@@ -10,7 +10,7 @@
 #include "util/file.h"
 #include "util/span.h"
 
-/* This many characters of a line decide whether it belongs to a list. */
+/* The first START_MAX characters of a line show whether --list --metrics has written it. */
 #define START_MAX 32
 
 /* A crash can leave NULs in place of a file's text. */
@@ -37,8 +37,9 @@ read_start_of_line(FILE *file, char start[START_MAX + 1])
 	return len > 0;
 }
 
-/* No metric of a run has one of these prefixes.  A later version may add metrics to the list, so if
- * rlock compared whole names, it would refuse that version's file after a downgrade. */
+/* Has --list --metrics written this line?  The metrics that a run writes have none of these
+ * prefixes.  A later version may add metrics to the list, so if rlock compared whole names, it
+ * would refuse that version's file after a downgrade. */
 static bool
 is_line_of_list(struct span line)
 {

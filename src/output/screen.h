@@ -29,7 +29,8 @@ bool screen_can_redraw(const struct log *log);
  * not pass user data: a lock named "failed" would be colored, too. */
 void screen_put_colored(struct buf *out, struct screen screen, const char *text, size_t len);
 
-/* Applies text_escape_commands to lines that are ready for stdout.  rlock's JSON is not changed. */
+/* Escapes what a CI runner would read as a workflow command, such as "::error", in lines that are
+ * ready for stdout.  rlock's JSON passes through unchanged. */
 void screen_escape_commands(struct buf *lines);
 
 #endif

@@ -10,15 +10,15 @@
 #define ELLIPSIS "..."
 #define ELLIPSIS_WIDTH (sizeof(ELLIPSIS) - 1)
 
-/* Drop a column rather than cut the texts to less than WIDE_ENOUGH.  For a column with drop_order
- * 1, the limit is JUST_ENOUGH. */
+/* On a narrow terminal, a column is dropped rather than cutting the texts to fewer than WIDE_ENOUGH
+ * characters.  A column with drop_order 1 stays until they would have fewer than JUST_ENOUGH. */
 #define WIDE_ENOUGH 40
 #define JUST_ENOUGH 16
 
-/* A width of 0 leaves a column out. */
+/* The widths chosen for the columns of a table.  A width of 0 leaves a column out. */
 struct layout {
 	size_t widths[TABLE_COLUMNS_MAX];
-	bool says_nothing[TABLE_COLUMNS_MAX]; /* all its cells are "-" or "0" */
+	bool says_nothing[TABLE_COLUMNS_MAX]; /* all cells of the column are "-" or "0" */
 };
 
 static size_t
