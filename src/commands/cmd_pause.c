@@ -114,7 +114,8 @@ begin_pauses(struct named_jobs *jobs, const struct pause_args *args)
 	if (make_tokens(jobs) == -1 || send_to_all(jobs, args) == -1)
 		return -1;
 
-	/* Somebody else has used the same note at the same time, so take all pauses back. */
+	/* VERDICT_HELD means that somebody else has just paused the job with the same note.  In
+	 * that case, end all pauses that this call has begun. */
 	for (const struct named_job *job = jobs->first; job != NULL; job = job->next)
 		if (job->verdict == VERDICT_HELD) {
 			char other[TOKEN_MAX];
@@ -194,8 +195,9 @@ explain_waits(const struct named_jobs *jobs, struct deadlines until)
 			explain_wait(jobs, job);
 }
 
-/* Polls until the job leaves nothing to wait for.  The query is opened for the job's own key, so
- * that in a cluster, it follows a failover of the primary that has this key. */
+/* Polls until no command uses the job's lock, the pause has ended, or the deadline has passed.  The
+ * query is opened for the job's own key, so that in a cluster, it follows a failover of the primary
+ * that has this key. */
 static int
 await_job(const struct named_jobs *jobs, struct named_job *job, const struct pause_args *args,
     struct deadlines until)
@@ -222,8 +224,9 @@ await_job(const struct named_jobs *jobs, struct named_job *job, const struct pau
 	}
 }
 
-/* During a wait for one job, the pause of another may end, or a command may get its lock.  So all
- * jobs are checked again, in batches, until that leaves nothing to wait for. */
+/* Waits for one job after the other.  In the meantime, the pause of an earlier job may end, or a
+ * command may get its lock.  So all jobs are then checked again, in batches, until no job has to be
+ * waited for. */
 static int
 await_jobs(struct named_jobs *jobs, const struct pause_args *args, struct deadlines until)
 {

@@ -69,7 +69,8 @@ put_skipped_runs(struct buf *out, const struct config *cfg, const struct named_j
 {
 	const struct job *record = &job->status.job;
 
-	/* If an attempt is still running, the pause has only skipped the hosts that waited for it. */
+	/* While an attempt is still running, no run was missed: the pause has only turned away the
+	 * hosts that waited for that attempt. */
 	if (record->skips == 0 || record->running_since_ms >= 0)
 		return;
 

@@ -39,15 +39,17 @@ has_record(const struct lock_status *s)
 	    s->pause_count > 0 || s->done || s->fence >= 0 || s->waiting > 0 || s->held_back_ms > 0;
 }
 
-/* The hint is only for a person.  Some CI systems give a job a terminal, but compare or parse its
- * output, so the hint is left out in CI. */
+/* Should --status hint that the server has no record of this name?  That hint is only for a person.
+ * Some CI systems give a job a terminal, but compare or parse its output, so the hint is left out
+ * in CI. */
 static bool
 may_be_misspelled_job(const struct config *cfg, const struct lock_status *s)
 {
 	return !has_record(s) && (abilities_of_config(cfg) & HAS_JOBS) != 0 && !environment_is_ci();
 }
 
-/* A mistaken name is reported as free, and the user would conclude that the real lock is, too. */
+/* --status reports a mistaken name as free, and the user would conclude that the lock they meant is
+ * free.  So print a hint if the name looks mistaken. */
 static void
 hint_at_mistaken_name(const struct config *cfg, const struct lock_status *s)
 {

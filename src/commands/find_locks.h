@@ -19,7 +19,7 @@
 struct find_locks_facts {
 	size_t	 width;		/* how many columns the longest name takes */
 	bool	 has_jobs;	/* at least one lock was used with --every */
-	bool	 has_runs;	/* or with --history */
+	bool	 has_runs;	/* at least one lock was used with --history */
 };
 
 /* Called for each lock, with its name in `key`.  Returns 0 to go on.  To end the

@@ -19,7 +19,7 @@ struct listed_lock {
 
 struct lock_list {
 	struct query		*query;
-	struct primaries	 primaries;	/* none without a cluster */
+	struct primaries	 primaries;	/* empty unless the server is in a cluster */
 	int			 server;	/* the index of the server that is being asked, or -1 */
 	struct listed_lock	*locks;
 	size_t			 count;
@@ -38,8 +38,8 @@ int lock_list_switch_server(struct lock_list *l, int i);
 
 int lock_list_add(struct lock_list *l, const char *name, int server, void *data);
 
-/* The same, but it finds the server.  If no primary of the cluster can have the lock, it adds nothing,
- * and returns 1. */
+/* Like lock_list_add, but finds out which server has the lock.  If no primary of the cluster can
+ * have the lock, it adds nothing, and returns 1. */
 int lock_list_add_name(struct lock_list *l, const char *name, void *data);
 
 /* Like lock_list_add_name, but it is an error if no primary can have the lock. */
@@ -49,7 +49,7 @@ int lock_list_add_job(struct lock_list *l, const char *name, void *data);
 void lock_list_sort(struct lock_list *l);
 
 struct lock_list_question {
-	struct question	 question;	/* without its lock */
+	struct question	 question;	/* lock_list_ask sets question.lock */
 	/* Fills in what the question needs in `lock`, besides its keys and database.  May be
 	 * NULL. */
 	void	(*prepare)(const struct listed_lock *listed, struct lock *lock);

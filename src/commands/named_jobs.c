@@ -12,7 +12,7 @@
 struct search {
 	struct named_jobs *jobs;
 	struct patterns patterns;    /* marked if they select a job */
-	struct patterns other_locks; /* the same patterns, marked if they select another lock */
+	struct patterns other_locks; /* a copy, marked if they select a lock that is not a job */
 };
 
 static const struct job_pause *

@@ -13,11 +13,13 @@
 
 struct named_job {
 	struct named_job	*next;
-	struct lock_status	 status;	/* from before any change */
+	struct lock_status	 status;	/* as read before any pause began or ended */
 	/* The pause in `status` that has the note of --note, or NULL. */
 	const struct job_pause	*pause;
 	char			 token[TOKEN_MAX];	/* of the pause to begin or end, or "" */
-	char			*outer_tokens;		/* as in struct lock, or NULL */
+	/* The tokens of the runs and sections that this process is inside of, separated by spaces,
+	 * or NULL. */
+	char			*outer_tokens;
 	enum verdict		 verdict;		/* the last answer of scripts/pause.lua */
 	char			 holder[TOKEN_MAX];	/* the token in that answer */
 	bool			 is_outside_job;	/* that holder is not part of the job */
@@ -28,7 +30,7 @@ struct named_jobs {
 	const struct config	*cfg;
 	struct outcome		*outcome;
 	struct named_job	*first, **end;
-	int64_t			 waits_until;	/* as in struct query */
+	int64_t			 waits_until;	/* a failed request is retried until this time */
 };
 
 /* Returns 0, or -1 and a fault.  If a pattern matches no job, it says so, sets the outcome, and

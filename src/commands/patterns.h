@@ -16,9 +16,10 @@
 struct pattern;
 
 struct patterns {
-	struct pattern	*sorted;	/* all of them, without duplicates */
+	struct pattern	*sorted;	/* all patterns, without duplicates */
 	size_t		 count;
-	size_t		*wildcards;	/* the indexes of those that have a wildcard */
+	/* The indexes in `sorted` of the patterns that have a wildcard. */
+	size_t		*wildcards;
 	size_t		 wildcard_count;
 };
 

@@ -19,7 +19,8 @@ scan_pace_init(struct scan_pace *p)
 	};
 }
 
-/* The first call is a regular one, because a small database needs no other. */
+/* Does the next call of SCAN ask for only one key, to time the round trip?  The first call never
+ * does, because it may be the only one that a small database needs. */
 static bool
 times_round_trip(const struct scan_pace *p)
 {
@@ -34,7 +35,8 @@ scan_pace_count(const struct scan_pace *p)
 	return times_round_trip(p) ? 1 : p->keys;
 }
 
-/* Once the work takes as long as the round trip, larger calls would save little. */
+/* Returns the COUNT at which the server works about as long as a round trip takes, but at most
+ * WORK_US.  Larger calls would save little time. */
 static int
 choose_keys(const struct scan_pace *p)
 {

@@ -16,11 +16,11 @@
 #define SCAN_PACE_KEYS_MAX 10000	/* limits the harm of a wrong estimate */
 
 struct scan_pace {
-	int64_t	 calls;		/* how many were answered */
-	int64_t	 round_trip_us;	/* the fastest of them */
+	int64_t	 calls;		/* how many calls of SCAN were answered */
+	int64_t	 round_trip_us;	/* the time of the fastest call so far */
 	int	 keys;		/* the COUNT of a regular call; a timing call has 1 */
 	int	 samples;	/* the regular calls since `keys` was chosen */
-	int64_t	 fastest_us;	/* the fastest of those */
+	int64_t	 fastest_us;	/* the time of the fastest of these samples */
 };
 
 void scan_pace_init(struct scan_pace *p);
@@ -28,7 +28,7 @@ void scan_pace_init(struct scan_pace *p);
 /* Returns the COUNT for the next call. */
 int scan_pace_count(const struct scan_pace *p);
 
-/* Notes how long that call took, including any retries. */
+/* Notes how long a call of SCAN took, including any retries. */
 void scan_pace_note(struct scan_pace *p, int64_t took_us);
 
 #endif
