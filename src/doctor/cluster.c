@@ -132,7 +132,7 @@ void
 cluster_add_finding(const struct cluster_primary *p, enum finding_level level, const char *check,
     const char *text, struct findings *out)
 {
-	/* The fault of a connection already begins with the name. */
+	/* The text of a connection error already begins with the primary's name. */
 	if (strncmp(text, p->name, strlen(p->name)) == 0)
 		findings_add(out, level, check, "%s", text);
 	else

@@ -23,7 +23,7 @@ struct cluster_primary {
 
 struct cluster {
 	struct primaries	 all;
-	/* The primaries that can store locks.  A hash tag in --prefix leaves only one. */
+	/* The primaries that can store locks.  If --prefix has a hash tag, only one can. */
 	struct cluster_primary	*at;
 	int			 count;
 };
