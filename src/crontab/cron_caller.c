@@ -91,7 +91,8 @@ has_password(const struct config *cfg)
 
 /* --- warning -------------------------------------------------------------- */
 
-/* `place` may be "". */
+/* Warns that the caller's variable `name` is ignored.  `place` is the part of the message that
+ * names the job's server and prefix, or "". */
 static void
 warn(const struct cron_caller *caller, const char *name, const char *place)
 {
@@ -137,7 +138,8 @@ warn_about_variables(struct cron_caller *caller, const struct cron_job *job,
 	}
 }
 
-/* A mistake in the options is left to --register, or to the rlock in the line. */
+/* If the job's options have a mistake, this prints nothing: --register reports it, or with
+ * --run-now, the rlock in the job's line does. */
 void
 cron_caller_warn(struct cron_caller *caller, const struct cron_job *job)
 {

@@ -13,10 +13,11 @@
 enum cron_caller_variable { CALLER_URL, CALLER_PREFIX, CALLER_CONFIG, CALLER_VARIABLES };
 
 struct cron_caller {
-	const struct config *cfg;		/* of --register or --run-now */
+	const struct config *cfg;		/* the options of --register or --run-now */
 	char		*values[CALLER_VARIABLES];	/* NULL if not set */
-	struct config	 settings;		/* what the caller's other commands use */
-	bool		 has_settings;		/* false if they are not valid */
+	/* What an action such as --list would use in the caller's environment. */
+	struct config	 settings;
+	bool		 has_settings;		/* false if `settings` could not be read */
 	bool		 has_warned[CALLER_VARIABLES], has_warned_about_password;
 };
 

@@ -145,7 +145,7 @@ cron_flaw_has_odd_name(const char *path)
 	return name[strspn(name, SPAN_LETTERS SPAN_DIGITS "_-")] != '\0';
 }
 
-/* These functions return the reason why a cron ignores the file, or NULL. */
+/* The find_reason_ functions return why a cron ignores the file, or NULL. */
 static const char *
 find_reason_of_any_cron(const struct stat *file)
 {

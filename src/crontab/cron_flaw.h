@@ -19,11 +19,12 @@ enum cron_flaw {
  * contains, unchanged. */
 enum cron_flaw cron_flaw_find(const char *path, const char *text, struct fault *why);
 
-/* The same for a crontab that is not installed on this host, and may be a user's own.  `name` is for
- * the message. */
+/* Like cron_flaw_find, but for a crontab that is not installed on this host, and may be a user's
+ * own.  `name` is for the message. */
 enum cron_flaw cron_flaw_find_uninstalled(const char *name, const char *text, struct fault *why);
 
-/* Whether Debian's cron takes the file for a backup or the like. */
+/* Whether Debian's cron ignores the file because its name, like that of a backup, has a character
+ * other than letters, digits, '_' and '-'. */
 bool cron_flaw_has_odd_name(const char *path);
 
 /* Whether this host is known to have no such user. */

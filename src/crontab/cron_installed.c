@@ -19,9 +19,10 @@ struct search {
 	const struct passwd *user;
 	struct cron_installed *found;
 	struct cron_installed current; /* the crontab that is being searched */
-	bool is_excluded;	       /* no job of that crontab is run */
-	bool has_crontab;	       /* one of them has the wanted name */
-	char keys[150];		       /* of the first jobs that have been seen */
+	bool is_excluded;	       /* --run-now must not run a job of `current` */
+	bool has_crontab;	       /* a crontab was searched, so `name`, if given, exists */
+	/* The keys of the other jobs, as many as fit, for the message. */
+	char keys[150];
 	/* What to report if the user has no such job.  A job of another user takes precedence over
 	 * a flaw of a file, and a flaw over a file that cannot be read. */
 	struct fault miss;
@@ -297,8 +298,8 @@ read_if_same(const char *path, const struct stat *given, const char *text, struc
 	    buf_to_string(content) != NULL && (is_given || strcmp(content->data, text) == 0);
 }
 
-/* If several installed files have this text, the least flaw counts: one good copy is enough, and
- * the others may be backups. */
+/* If several installed files have this text, the least serious flaw counts: one good copy is
+ * enough, and the others may be backups. */
 enum cron_flaw
 cron_installed_find_flaw(const char *path, const char *name, const char *text, struct fault *why)
 {

@@ -16,7 +16,8 @@ struct cron_job {
 	const char	*user;		/* NULL in a user's crontab */
 	char		 command[CRON_COMMAND_MAX + 1];	/* as the shell gets it from cron */
 	struct cron_step call;		/* it points into `command` */
-	int		 option_words;	/* how many of its words are the program and its options */
+	/* How many words of `call` are the program and its options. */
+	int		 option_words;
 	const char	*key;		/* the first -k, without any expansion */
 	bool		 has_variable;	/* the shell has to expand one of the options */
 	bool		 ends_line;	/* nothing follows or wraps the call, or is piped into it */

@@ -22,7 +22,8 @@ cron_role_find(const struct cron_step *step)
 	const struct span name =
 	    cron_step_shorten_program(span_from_text(program != NULL ? program : ""));
 
-	/* Assignments alone have the status of their last substitution. */
+	/* A step that has only assignments exits with the status of its last command
+	 * substitution. */
 	if (program == NULL && (cron_step_has_text(step, "$(") || cron_step_has_text(step, "`")))
 		return ROLE_WORK;
 	if (program == NULL || (span_equals(name, "exec") && step->words[1] == NULL))

@@ -11,7 +11,8 @@
 #define IN_BACKGROUND \
 	"the step before '&' would run without the lock, and its failure would not count"
 
-/* If the usual advice relies on a final exit, an enclosed flaw needs other advice. */
+/* The message for each flaw.  If `advice` relies on a final exit, it does not work between brackets
+ * or in a pipeline, and `advice_if_enclosed` replaces it there. */
 static const struct {
 	const char *cause, *advice, *advice_if_enclosed;
 } messages[STATUS_FLAWS] = {
@@ -123,8 +124,9 @@ cron_status_flaw_find_in_text(const char *text, const char *shell)
 	return flaws;
 }
 
-/* Some parts of a pipeline fail in a good run, which pipefail would turn into a failure of the job.
- * A grep that decides whether the rest runs may be a misplaced test. */
+/* Adds to the advice to use pipefail.  Some programs, such as grep or the one before head, can fail
+ * in a good run, and pipefail would turn that into a failure of the job.  A grep that decides
+ * whether the rest runs may be a test that belongs before the mark. */
 static int
 advise_about_part(const struct cron_step *step, void *fault)
 {
@@ -209,7 +211,8 @@ cron_status_flaw_report(uint64_t flaws, const char *command, const char *shell, 
 	if (flaws == 0)
 		return 0;
 
-	/* One bit for each of the four places in which a flaw can stand. */
+	/* The four bits that flaw 0 can have in a set: plain, enclosed, in a -c string, and both.
+	 * Shifted left by `flaw`, they are the bits of that flaw. */
 	const uint64_t places = (1 + FLAW(FLAW_ENCLOSED)) * (1 + FLAW(FLAW_IN_STRING));
 	enum cron_status_flaw flaw = 0;
 

@@ -9,7 +9,7 @@
 
 #include "util/fault.h"
 
-/* They are reported in this order, because the fix for one can remove a later one. */
+/* The flaws are reported in this order, because the fix for one can remove a later one. */
 enum cron_status_flaw {
 	FLAW_AMPERSAND_IN_WORD,
 	FLAW_AMPERSAND,
@@ -49,8 +49,8 @@ static_assert(4 * STATUS_FLAWS <= 64);
  * not cover them: a status that was saved in a subshell is lost when that ends. */
 uint64_t cron_status_flaw_enclose(uint64_t flaws);
 
-/* Returns the flaws that do not depend on how the steps are joined: a '&', a final grep, and
- * a status between double quotes. */
+/* Returns the flaws that do not depend on how the steps are joined: a '&', a final grep, and a "$?"
+ * or "exit $s" in a -c string between double quotes. */
 uint64_t cron_status_flaw_find_in_text(const char *text, const char *shell);
 
 /* Returns 0 if the set is empty.  Otherwise returns -1, and a fault for the first flaw of the command,
