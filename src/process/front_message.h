@@ -35,10 +35,12 @@ struct front_message {
 				   front_event, or FRONT_CATCH_UP */
 	int	 signal;
 	/* For FRONT_SUSPEND: suspend the front only if the command is still suspended.  For
-	 * FRONT_SIGNAL: from_process, as in front_fn (process/front.h). */
+	 * FRONT_SIGNAL: the signal comes from a process, not from the kernel or a key such as
+	 * Ctrl-C. */
 	bool	 flag;
-	pid_t	 sender;	/* of a FRONT_SIGNAL; for FRONT_SUSPEND, the command's
-				   first process */
+	/* For FRONT_SIGNAL: who sent the signal.  For FRONT_SUSPEND: the command's first process,
+	 * or 0. */
+	pid_t	 sender;
 };
 
 /*

@@ -18,8 +18,10 @@
 #include "process/strays.h"
 #include "process/terminal.h"
 
-#define ECHO_MS 1000  /* see is_echo_of_ctrl_c */
-#define SLEPT_MS 1000 /* see needs_last_resort */
+/* For this long after Ctrl-C, a SIGINT from rlock's caller counts as the same Ctrl-C. */
+#define ECHO_MS 1000
+/* If the front notices this late that kill_at has passed, it assumes that the host has slept. */
+#define SLEPT_MS 1000
 
 /* --- the start ------------------------------------------------------------ */
 
@@ -37,7 +39,8 @@ close_if_open(int fd)
 		close(fd);
 }
 
-/* Set terminal_fd and listener_fd, and return the listener's end of that socket, or -1. */
+/* Open the terminal and a socket pair for the listener, and set f->terminal_fd and f->listener_fd.
+ * Returns the listener's end of the pair, or -1. */
 static int
 open_terminal_and_socket(struct front *f)
 {
@@ -53,7 +56,7 @@ open_terminal_and_socket(struct front *f)
 }
 
 /* Returns what fork(2) has returned for the worker, with its errno.  The listener starts second,
- * while the worker is already asking for the lock.  The run also works without it. */
+ * while the worker is already asking for the lock.  The run also works without a listener. */
 static pid_t
 fork_worker_and_listener(struct guard *g, bool has_command)
 {
@@ -260,7 +263,8 @@ struct suspension {
 	pid_t first;
 };
 
-/* "fg" may have come since the worker asked, and the worker may not have noticed yet. */
+/* Is the command still suspended?  The user may have typed "fg" since the worker asked the front to
+ * suspend itself, and the worker may not have noticed yet. */
 static bool
 command_is_suspended(const void *arg)
 {

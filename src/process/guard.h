@@ -29,7 +29,7 @@ struct guard {
 	struct front		 front;		/* the only field that the worker uses */
 	const struct guard_hooks *hooks;	/* NULL, unless the caller sets it */
 	pid_t			 worker;
-	pid_t			 listener;	/* or 0 */
+	pid_t			 listener;	/* or 0 if there is no listener */
 
 	int			 fd;		/* the socket to the worker */
 	/* The worker's end of the socket.  The front keeps it open, too.  Otherwise the worker's
@@ -60,7 +60,7 @@ struct guard {
  * Fork the worker.  After this, all signals are blocked in both processes, except those that
  * report a crash, such as SIGSEGV.
  *
- * The front reads kill_at for the first time at check_at.  The worker has to wake the front
+ * The front first reads memory->kill_at at the time check_at.  The worker has to wake the front
  * only if it sets kill_at to an earlier time, which is rare.  has_command is false for a section,
  * which needs no terminal.
  *

@@ -17,7 +17,8 @@ last_resort_pause_job(pid_t worker, pid_t listener)
 {
 	pid_t job_group = getpgrp();
 
-	kill(worker, SIGSTOP); /* it may be resuming processes for their cleanup */
+	/* Suspend the worker first, because it may be resuming processes for their cleanup. */
+	kill(worker, SIGSTOP);
 
 	/* kill(2) cannot name group 1, or a group outside this PID namespace.  If the front has to
 	 * stay in the job's group, SIGSTOP would suspend the front, too.  So it sends SIGTSTP,

@@ -14,7 +14,8 @@ leftovers_destroy(struct leftovers *l)
 	process_table_free(&l->children);
 }
 
-/* A process may begin to ignore a signal once it has got it, so look before sending one. */
+/* Read which signals the worker's children ignore.  Do that before sending a signal, because a
+ * process may begin to ignore it once it has got it. */
 static void
 read_children(struct process_table *t)
 {

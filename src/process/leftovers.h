@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * leftovers: corrects the command's status if a stop ends a process that the first one has left.
+ * leftovers: corrects the command's status if a stop ends a process that outlives its first one.
  *
- * A rollback may restart a daemon and exit, and the stop then kills that daemon.  The rollback's
- * status would be false, so the command counts as killed by the signal that has ended the daemon.
+ * When rlock stops a script, its rollback may restart a daemon and exit.  The stop then kills that
+ * daemon, too.  The script's exit status would hide this, so the command counts as killed by the
+ * signal that has ended the daemon.
  *
  * Only a signal that rlock sends after the first process has exited counts: a process that got the
  * signal together with the first one may just take longer to obey it.  A process that ignored the
@@ -22,19 +23,21 @@
  * has ended, except leftovers_destroy. */
 struct leftovers {
 	struct supervisor	*supervisor;
-	/* A bit for each signal that the worker's children got: all, or those outside the command's
-	 * group. */
+	/* A bit for each signal that the worker's children got: sent_to_group for the children in
+	 * the command's group, and sent_to_others for those outside it. */
 	uint64_t		 sent_to_group, sent_to_others;
-	struct process_table	 children;	/* as they were before the first of these signals */
-	/* For SUPERVISOR_LEFTOVER_ENDED: that process, and what the first one has exited with. */
+	/* The worker's children, as they were before rlock sent the first of those signals. */
+	struct process_table	 children;
+	/* For SUPERVISOR_LEFTOVER_ENDED: the process that the stop has ended, and the exit status
+	 * of the command's first process. */
 	pid_t			 pid;
 	int			 exit_code;
 };
 
 void leftovers_destroy(struct leftovers *l);
 
-/* rlock is about to send this signal to the children outside the command's group, and with
- * includes_group, to the others, too. */
+/* rlock is about to send this signal to the children outside the command's group.  With
+ * includes_group, it also goes to the children in that group. */
 void leftovers_note_signal(struct leftovers *l, int signal, bool includes_group);
 
 /* Is rlock stopping a command whose status does not report a kill? */

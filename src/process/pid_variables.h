@@ -16,7 +16,8 @@ struct pid_variables {
 	char	 entries[PID_VARIABLES_COUNT][32];
 };
 
-/* Point the entries of envp whose value is `front` into *v.  pid_variables_fill adds the values. */
+/* If LISTEN_PID or WATCHDOG_PID in envp has the value `front`, replace that entry with one in *v.
+ * pid_variables_fill adds the new value later. */
 void pid_variables_prepare(struct pid_variables *v, char **envp, pid_t front);
 
 /* Write this process's ID into the entries.  This is safe between vfork(2) and exec. */

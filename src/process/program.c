@@ -41,7 +41,7 @@ program_find(const char *name)
 	return program_find_in(path != NULL ? path : "/bin:/usr/bin", name);
 }
 
-/* Returns whether the program exists.  `line` is empty if it cannot be read. */
+/* Returns whether the program exists.  `line` is empty if its file cannot be read. */
 static bool
 read_first_line(const char *name, char line[LINE_SIZE])
 {

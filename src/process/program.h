@@ -12,7 +12,7 @@
  * program, or NULL if there is no memory.  The caller frees it. */
 char *program_find(const char *name);
 
-/* The same, with `path` in place of PATH. */
+/* Like program_find, but searches the directories of `path` instead of PATH. */
 char *program_find_in(const char *path, const char *name);
 
 bool program_exists(const char *name);

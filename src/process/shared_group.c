@@ -11,13 +11,14 @@
 #include "util/system.h"
 #include "process/descendants.h"
 
-/* A process in state D may be forking, so rlock waits for it, but only for this long.  If its child
- * of vfork(2) is paused, the process never leaves that state. */
+/* A process in uninterruptible sleep (state D) may be forking, so rlock waits for it, but only for
+ * this long: a parent in vfork(2) never leaves that state if its child is paused. */
 #define VFORK_MS 100
 
-/* Returns the members that descend from this process, parents first.  The worker of a nested run is
- * not a member, so its command is left to it.  Its listener is left out, or that run would assume that
- * its command got the signal, too. */
+/* Returns the members of `group` that descend from this process, parents first.  The worker of a
+ * nested run is not in the group, so the search does not reach that run's command, which the nested
+ * run signals itself.  The nested run's listener is left out, or that run would assume that its
+ * command got the signal, too. */
 static struct process_table
 find_in_group(pid_t group)
 {
@@ -37,8 +38,9 @@ find_in_group(pid_t group)
 	return found;
 }
 
-/* Pause the members, and return them.  One that was forking during a search has a child that only
- * the next search finds, so two searches in a row have to find them all at rest. */
+/* Pause the members of `group` that descend from this process, and return them.  A member that was
+ * forking during a search has a child that only the next search finds.  So go on until two searches
+ * in a row find nothing to pause, or until the time `until`. */
 static struct process_table
 pause_in_group(pid_t group, struct descendants_paused *paused, int64_t until)
 {
@@ -74,7 +76,8 @@ shared_group_signal(pid_t group, int signal, int64_t until)
 {
 	struct descendants_paused paused = { 0 };
 
-	/* The search is slow while the members keep the CPUs busy. */
+	/* Reading all of /proc is slow while the command keeps the CPUs busy, so first pause the
+	 * processes that the kernel's lists of children show. */
 	if (signal == SIGSTOP)
 		descendants_pause_listed(NULL, group);
 

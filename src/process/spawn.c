@@ -18,8 +18,8 @@ drop_signal(int)
 {
 }
 
-/* From here on, the new process gets the job's signals itself.  But they must not suspend it before
- * exec, because vfork(2) blocks the worker until then. */
+/* Move the new process into the shell job's group, where it gets the job's signals itself.  They
+ * must not suspend it before exec, because vfork(2) blocks the worker until then. */
 static void
 join_job(const struct front *f)
 {

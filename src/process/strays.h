@@ -17,7 +17,8 @@
 struct strays {
 	pid_t			 front;
 	pid_t			 worker;	/* also the ID of the command's group */
-	struct process_table	 all;		/* what /proc has shown; the command's are chosen */
+	/* All processes of the last search, with `chosen` set for those of the command. */
+	struct process_table	 all;
 };
 
 void strays_destroy(struct strays *s);
@@ -25,8 +26,8 @@ void strays_destroy(struct strays *s);
 /* Add the command's new processes, and forget those that have ended. */
 void strays_search(struct strays *s);
 
-/* These act on the result of the last search.  strays_signal returns whether it has reached any
- * process, and only checks that if the signal is 0. */
+/* Signal the strays that the last search has found: all of them, or only those whose parent is not
+ * in the command.  strays_signal returns whether it has reached any; signal 0 only tests that. */
 bool strays_signal(const struct strays *s, int signal);
 void strays_signal_orphans(const struct strays *s, int signal);
 

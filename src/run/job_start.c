@@ -70,7 +70,7 @@ job_start_on_message(void *arg, const char *, size_t)
 		(void)job_start_ask_if_done(j, true);
 }
 
-/* The question is a request for the job's lock, which does not acquire it (only_asks). */
+/* To ask, this sends a request for the job's lock with only_asks set, which acquires nothing. */
 bool
 job_start_ask_if_done(struct job_start *j, bool is_waiting)
 {
