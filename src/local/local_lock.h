@@ -20,7 +20,7 @@ struct local_lock {
 	/* The file has a numbered entry for each holder.  This is the number of this run's
 	 * entry. */
 	int			 entry;
-	int64_t			 depth;		/* see depth.h */
+	int64_t			 depth;		/* how deeply this run is nested, or 0 */
 	struct lock_kind kind;
 	char			 token[TOKEN_MAX];
 	/* While the run waits for its turn: the entry and the token of its nearest outer run.

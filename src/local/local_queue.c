@@ -102,7 +102,7 @@ notify_first_of_each_group(const struct local_queue *q)
 
 /* --- entering and leaving ------------------------------------------------- */
 
-/* A binary search, since the kernel tells only whether a range has a waiter. */
+/* A binary search, since the kernel cannot be asked for the last claimed entry of a range. */
 static int
 entry_after_last_waiter(const struct local_queue *q)
 {
@@ -180,7 +180,8 @@ local_queue_set_group(struct local_queue *q, int group)
 		return false;
 	q->group = group;
 
-	/* The parent has ended, which the next member of the old group has to find out, too. */
+	/* A run changes its group when its parent has ended.  Notify the next member of the old
+	 * group, which has to find that out, too. */
 	if (old.group != WAITER_GROUP_NONE) {
 		waiter_group_leave(file_of(q), old);
 		notify_first_of_each_group(q);

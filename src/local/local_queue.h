@@ -42,9 +42,9 @@ void local_queue_init(struct local_queue *q, struct lockset *set, struct loop *l
  * If that fails, as on a full disk, the run counts as the last waiter. */
 void local_queue_stay(struct local_queue *q, const struct lock *lock);
 
-/* Call this after a try has failed.  With WAITER_GROUP_NONE, a member of a group moves to
- * WAITER_GROUP_ORPHANS.  Returns whether the group has changed.  The run may then have missed its
- * bell, and has to try again. */
+/* Moves this run to `group`, after a try for the lock has failed.  With WAITER_GROUP_NONE, a member
+ * of a group moves to WAITER_GROUP_ORPHANS.  Returns whether the group has changed.  If so, the run
+ * may have missed its bell, and has to try again. */
 bool local_queue_set_group(struct local_queue *q, int group);
 
 /* Leave the queue, and notify the first waiter.  Does nothing if this run is not in the queue. */

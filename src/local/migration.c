@@ -51,7 +51,8 @@ replaces(const struct record *r, const struct record *old)
 	return r->until_wall_ms >= old->until_wall_ms;
 }
 
-/* /var/lock is usually a link to /run/lock, so *m may have the record already. */
+/* Is `old` obsolete because of a record in *m or in the file `current`?  /var/lock is usually a
+ * link to /run/lock, so *m may even have the same record already. */
 static bool
 is_replaced(const struct migration *m, struct lockfile *current, const struct migrated_record *old)
 {

@@ -36,7 +36,8 @@ int migration_read(struct migration *m, struct lockfile *current, const char *ke
     struct fault *fault);
 void migration_destroy(struct migration *m);
 
-/* Opens directory number n, from 0.  Returns 0, 1 if it is left out, or -1 and a fault. */
+/* Opens the nth default directory of format 1, counting from 0.  Returns 0, 1 if it is missing or
+ * cannot be used, or -1 and a fault. */
 int migration_open_directory(struct directory *d, size_t n, struct fault *fault);
 
 #endif

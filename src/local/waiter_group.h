@@ -13,7 +13,7 @@
 #include "local/lockfile.h"
 
 #define WAITER_GROUP_NONE	(-1)
-#define WAITER_GROUP_ORPHANS	0	/* their outer runs have all ended during the wait */
+#define WAITER_GROUP_ORPHANS	0	/* waiters whose outer runs have all ended */
 #define WAITER_GROUP_END	(1 + 2 * LOCKFILE_NESTED_END)
 
 /* Members are ordered by their group, and then by their entry. */

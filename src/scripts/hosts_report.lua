@@ -1,15 +1,19 @@
 -- hosts_report.lua: which hosts start a job now, and whether their lines differ.
 -- include: hosts.lua job_record.lua
 --
--- A host is current if it runs the job, or if its own period had not ended at the newest start.  One that
--- has started in several periods may miss one.  No host is missed for a period in which none has started.
+-- A host is current if it is running the job, or if its own period had not ended when any host last
+-- started the job.  A host that has started the job in several periods may miss one period.  While
+-- no host starts the job at all, the current hosts therefore stay current.
 --
--- Two lines differ if a current host has started each of them after both had been repeated.  So a deploy
--- that straddles a scheduled time is quiet, and so is a line that has a date in it.
+-- A line (the checksums of a command and its schedule) counts as repeated from the scheduled time
+-- after its first start.  Two lines differ if a current host has started each of them after both
+-- had been repeated.  So a deploy that straddles a scheduled time is not reported, and neither is a
+-- command that has a date in it.
 local EARLIER_HOSTS_MAX, HOSTS_BATCH = 5, 64
 
--- Returns an iterator over the starts, the newest first, as name, line and time.  Pods leave a long
--- tail, of which only the beginning is needed.  A start is in the future if the clock was set back.
+-- Returns an iterator over the starts, the newest first, as name, line and time.  It reads them in
+-- batches, because pods leave many old starts that are not needed.  It skips starts in the future,
+-- which exist if the clock was set back.
 local function each_start()
   local batch, i, last = {}, 0, -1
   return function()
@@ -27,7 +31,7 @@ local function each_start()
   end
 end
 
--- Returns the set of the hosts that still count at this time.
+-- Returns the set of the hosts whose time to start the job again has not run out at the time `at`.
 local function find_recent_hosts(at)
   local is_recent = {}
   for _, member in ipairs(call('ZRANGEBYSCORE', hosts_key, '(' .. format_integer(at), '+inf')) do
@@ -37,7 +41,8 @@ local function find_recent_hosts(at)
   return is_recent
 end
 
--- Returns the current hosts and a few earlier ones, the newest first.  `runner` is a name, or nil.
+-- Returns the current hosts and a few earlier ones, the newest first.  `runner` is the name of the
+-- host that is running the job, or nil.
 local function read_hosts(runner)
   local hosts, is_seen, earlier, unseen = {}, {}, 0
   for name, line, at in each_start() do

@@ -7,7 +7,8 @@ local function set_host_time(member, at)
   call('ZADD', hosts_key, format_integer(at), member)
 end
 
--- Returns the caller's next two scheduled times.  They come a little early, like some timers.
+-- Returns the caller's next two scheduled times.  For a duration, both are set early, because some
+-- timers fire before the whole duration has passed.
 local function get_next_times()
   local at = run.server_asked
   if is_duration(own) then return at + run.every / 2, at + 1.75 * run.every end
@@ -49,8 +50,8 @@ local function note_host()
   drop_old_hosts()
 end
 
--- Has another host than this one started the job in the period before its last failure, or since?  This
--- host has three members for each of its lines, so a few dozen are enough to tell.
+-- Has a host other than `name` started the job in the period before the job's last failure, or
+-- since?  The host `name` has three members for each of its lines, so reading a few dozen will do.
 local function knows_other_host(name)
   local failed_at = math.min(get_start(job.failed_token or '') or now, job.failed_at)
   for _, member in ipairs(read_range(hosts_key, format_integer(failed_at - 1.5 * run.every), '+inf', 32)) do

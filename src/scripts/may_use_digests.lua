@@ -6,8 +6,8 @@
 -- Returns 1 or 0, or nil if the server cannot tell, as before Redis 7.
 if not redis.acl_check_cmd then return end
 
--- Since Valkey 9.1, the question is not safe with every module, so ask it only if Lua is the only one.
--- A user without +info is refused here, as when a run waits (server_identity.lua).
+-- Since Valkey 9.1, acl_check_cmd is not safe with every module, so call it only if Lua is the only
+-- module.  A user without +info is refused INFO here, as when a run waits (server_identity.lua).
 if (redis.VALKEY_VERSION_NUM or 0) >= 0x090100 then
   local modules = redis.pcall('INFO', 'modules')
   if type(modules) ~= 'string' then return end

@@ -12,7 +12,7 @@
 -- Returns:
 --   {OK, runner}       The pause is in force.  runner is the token of a run that is part of the job,
 --                      or '' if no command is left.  README.md has the rule.
---   {OK, holder, 1}    The same, but only a command outside the job is using the lock.
+--   {OK, holder, 1}    The pause is in force, and only a command outside the job is using the lock.
 --   {FREE, ''}         The pause has ended.
 --   {HELD, token}      Another pause has the same note, and nothing has changed.
 --   {WRONG_TYPE, key}
@@ -31,8 +31,8 @@ local function store(score, member)
   call('PEXPIREAT', pause_key, format_integer(math.max(get_highest_score(pause_key), now) + REMEMBER_MS))
 end
 
--- A token from --acquire has no command, nor does what --min-hold has left.  See STOP_DIGITS in
--- holder_token.c.  If another program holds the lock, it may be running one.
+-- The digits of a run with a command end in 570b01 (STOP_DIGITS in holder_token.c).  A token from
+-- --acquire or --min-hold has no command.  If another program holds the lock, it may run one.
 local function has_command(of_token)
   return of_token:find('^rlock:1:%x+570b01:') or not of_token:find('^rlock:1:')
 end
@@ -67,7 +67,8 @@ local function find_attempt(digits)
 end
 
 -- Is this run an attempt, or may it have been one?  The record names only the last attempts, so a
--- run that has ended counts.  After --forget, it names none, but no attempt starts during a pause.
+-- run that has ended may have been one.  After --forget, the record names none.  No attempt starts
+-- during a pause, so only a run that started before the oldest pause can then be one.
 local function may_be_attempt(digits)
   local holder = holder_of[digits]
   if not holder then return not link_of[digits] or find_attempt(digits) end
@@ -81,7 +82,7 @@ local function is_part_of_job(holder, is_outer)
   end
 end
 
--- A run that still needs other locks meets the pause in start_job.lua.
+-- An attempt that still needs other locks has not started, and start_job.lua will skip it.
 local function may_be_running(holder)
   local attempt = find_attempt(holder.digits)
   return has_command(holder.token) and not (attempt and attempt.open == WAITS)
@@ -102,7 +103,8 @@ end
 
 local function reply_with_runner()
   read_job()
-  -- --pause asks twice a second, and an attempt may have a thousand nested runs.
+  -- Try to answer without reading all runs: --pause asks twice a second, and an attempt may have a
+  -- thousand nested runs.
   local running = not args.outer and find_running_attempt()
   if running and running.open ~= WAITS then return {OK, clip(running.token)} end
 
@@ -123,7 +125,7 @@ end
 
 if find_key_of_wrong_type({[pause_key] = 'ZCARD'}) then return reply_wrong_type(pause_key) end
 
--- A full server allows this first write, and a replica refuses it.
+-- A server whose memory is full allows this first write, and a replica refuses it.
 call('ZREMRANGEBYSCORE', pause_key, format_integer(REMEMBER_MS - now), format_integer(now - REMEMBER_MS))
 
 local own, twin
@@ -133,7 +135,8 @@ for _, pause in ipairs(read_pauses('-inf')) do
   elseif pause.ends > now and get_note(pause.token) == get_note(token) then
     twin = pause
   elseif pause.ends > 0 and pause.ends <= now then
-    -- If the clock is set back, it must not return next to a new pause with its note.
+    -- Record that this pause has ended.  Otherwise, if the clock were set back, it would be in
+    -- force again, next to a new pause with the same note.
     store(-pause.ends, pause.member)
   end
 end

@@ -3,7 +3,8 @@
 --
 -- pause_key is a sorted set with a member for each pause: 'SINCE TIMED TOKEN'.  SINCE is when it
 -- began, and TIMED is 1 if it has -t, otherwise 0.  The token says who has paused the job, and ends
--- in the note.  The score is when the pause ends or, once its end is recorded, minus the time of that.
+-- in the note.  The score is when the pause ends.  Once the pause is recorded as ended, the score
+-- is the time of its end with a minus sign.
 
 -- Returns the pauses whose scores are from `lowest` on, the oldest first.
 local function read_pauses(lowest)

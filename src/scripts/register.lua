@@ -37,7 +37,7 @@ if is_new_job then
   job.marker = now_text .. ' 0 '
 else
   job.registered, job.registered_at = own.id, now
-  -- As the second schedule, it is the last to be dropped.
+  -- Put the new schedule second, after the watched one, so that it is the last to be dropped.
   local watched = schedules[1]
   watch(own)
   watch(watched)

@@ -16,7 +16,7 @@ local function find_member(key)
 end
 
 -- Other waiters would remove the entry, but without them, it would stay until the queue expires.
--- A full server allows this first write.
+-- A server whose memory is full allows this first write.
 try('ZREM', queue_key, try('ZCARD', queue_key) == 1 and entry or '')
 
 local nested = ARGV[2] and find_member(nested_key)

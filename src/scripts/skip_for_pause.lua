@@ -1,7 +1,8 @@
 -- skip_for_pause.lua: skips a run of a paused job, and records that once for each period.
 -- include: every.lua pauses.lua
 
--- A run with --force was not scheduled, so it only gets a row.
+-- A run with --force was not scheduled, so it does not count as a skip.  It only gets a row in the
+-- history.
 local function record_skip(pause)
   local is_first = not args.force and get_time_of_run() >= own.skipped_next
   note_start()
@@ -11,7 +12,7 @@ local function record_skip(pause)
   if is_first then own.skipped_next = run.next end
   if is_first and not find_success() then own.skips = own.skips + 1 end
 
-  -- The row describes the pause.  The run's digits make it unique.
+  -- The row has the pause's token, but with the run's digits, which make the row unique.
   if (is_first or args.force) and run.history > 0 then
     add_row_without_run('paused ' .. run.token:sub(1, 40) .. pause.token:sub(41), now)
   end

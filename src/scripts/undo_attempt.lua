@@ -16,7 +16,8 @@ end
 local old = call('GET', KEYS[1]) or ''
 local new = old:gsub('[^\n]+', undo)
 
--- A full server allows this first write.  Without its row, the run must not shrink the history.
+-- A server whose memory is full allows this first write.  If the run's row is removed, its smaller
+-- --history must not shrink the history either.
 if redis.pcall('ZREM', KEYS[2], token) == 1 then
   new = ('\t' .. new):gsub('\tshrink_to=%d+', '\tshrink_to=0'):sub(2)
 end

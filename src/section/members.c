@@ -14,9 +14,9 @@
  * it for longer, a child that it forks at that moment escapes unless it keeps the descriptor. */
 #define BLOCKED_MAX_MS 100
 
-/* bash and glibc 2.41 also block SIGCHLD while they fork, and may wait long for a processor on a
- * busy host.  So this limit applies to members that block SIGCHLD.  Waiting as long for every busy
- * member would delay the signal to the next ones. */
+/* The same wait for members that block SIGCHLD, too, as bash and glibc 2.41 do while they fork.  On
+ * a busy host, they may wait long for a processor.  Waiting as long for every busy member would
+ * delay the signal to the next ones. */
 #define FORKING_MAX_MS 1000
 
 /* --- finding members ------------------------------------------------------ */
@@ -121,7 +121,7 @@ members_resume(const struct members *m)
 
 /* The process whose new children rlock takes for orphans of the members. */
 struct adopter {
-	pid_t pid; /* -1 if rlock must guess no orphans */
+	pid_t pid; /* -1 if no process is to be taken for an orphan */
 	/* The adopter's child from which the script descends, if the adopter may start its next
 	 * command once that child has ended; otherwise 0. */
 	pid_t awaited;
