@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "util/container.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -36,6 +35,6 @@ container_has_client_under(pid_t root)
 
 	for (size_t i = 0; i < t.count; i++)
 		found |= is_one_of(t.processes[i], CLIENTS);
-	free(t.processes);
+	process_table_free(&t);
 	return found;
 }
