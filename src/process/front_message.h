@@ -44,9 +44,8 @@ struct front_message {
 };
 
 /*
- * Send a message from the front to the worker, or the other way, and return whether that has
- * worked.  It fails if the receiver is dead, which each process notices by itself, or has hung for
- * so long that the socket is full.
+ * Send a message from the front to the worker, or the other way.  Returns false if the receiver is
+ * dead, which each process notices by itself, or has hung for so long that the socket is full.
  */
 bool front_message_send(int fd, int kind);
 bool front_message_send_signal(int fd, int kind, int signal, bool flag, pid_t sender);

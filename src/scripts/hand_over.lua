@@ -1,5 +1,5 @@
 -- hand_over.lua: like release_fast.lua, but if somebody waits, it tries to grant the lock to the
--- first waiter, who may ask for an exclusive or a shared lock.
+-- first waiter, which may ask for an exclusive or a shared lock.
 -- include: grant.lua
 -- function release: release_fast.lua
 --
