@@ -157,7 +157,7 @@ class Wait:
 def overrun(condition):
     if condition != "frozen":
         return 0
-    manual("rlock-internals.7", "a run can overrun -w or -r by up to a second")
+    manual("rlock-limits.7", "a run can overrun -w or -r by up to a second")
     return 1
 
 
@@ -169,7 +169,7 @@ def end_at_limit(waiter, seconds, condition):
 
     # If a vote times out in the last try, the release that follows it has to time out, too.  Only
     # with SHORT_WAIT is that certain; otherwise it depends on the random pauses between the tries.
-    manual("rlock-internals.7", "With several servers, it can take another second to release")
+    manual("rlock-limits.7", "With several servers, it can take another second to release")
     return (latest + TICK if seconds == SHORT_WAIT.wait else seconds), latest + 1
 
 
@@ -178,10 +178,10 @@ def end_of_new_run(waiter, limit, condition):
     if condition in DENIALS:
         return status, 0, 0
     if condition in REFUSED_WRITES and not limit.wait:
-        manual("rlock-internals.7", "A new run retries a refused write only with -w")
+        manual("rlock-limits.7", "A new run retries a refused write only with -w")
         return status, 0, 0
     if condition == "READONLY" and not waiter.has_queue:
-        manual("rlock-internals.7", "With several servers, it gives up at once")
+        manual("rlock-limits.7", "With several servers, it gives up at once")
         return status, 0, 0
     if limit is SINGLE_TRY:
         seconds = TIMEOUT if condition == "frozen" else 0
@@ -199,16 +199,16 @@ def end_of_waiter(waiter, limit, condition):
     if condition in DENIALS:
         return 77, 0, seconds  # at the next request
     if condition == "OOM" and not waiter.has_queue:
-        manual("rlock-internals.7", "Several servers have no queue, so their waiters treat OOM as a"
+        manual("rlock-limits.7", "Several servers have no queue, so their waiters treat OOM as a"
                " new run does")
         return (78, seconds, seconds) if limit.wait else (78, 0, 0.1)  # at the first poll
 
     counts_polls = waiter.polls and seconds == limit.retries
     if counts_polls and condition == "healthy":
-        manual("rlock-internals.7", "it can give up after half of that time")
+        manual("rlock-limits.7", "it can give up after half of that time")
         return 75, seconds / 2, seconds - TICK
     if counts_polls and condition == "frozen" and seconds < TIMEOUT:
-        manual("rlock-internals.7", "A hung server can thus extend the wait by --command-timeout")
+        manual("rlock-limits.7", "A hung server can thus extend the wait by --command-timeout")
         return 75, seconds + overrun(condition), seconds + TIMEOUT + overrun(condition)
     return 75, *end_at_limit(waiter, limit.seconds, condition)
 
@@ -239,7 +239,7 @@ def check_free_after_outage(waiter, limit, condition, is_new):
 def check_busy_after_outage(waiter, limit, condition, is_new):
     wait = outlast_outage(waiter, limit, condition, is_new)
     if waiter.polls and limit.retries:
-        manual("rlock-internals.7", "a short outage can double it")
+        manual("rlock-limits.7", "a short outage can double it")
         wait.expect_to_give_up(75, limit.seconds + TICK, 2 * limit.seconds)
     else:
         wait.expect_to_give_up(75, limit.seconds, limit.seconds)
