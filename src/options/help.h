@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * help: makes the text of --help from option_table, which has one row for each option.
+ * help: the texts of --help, and of "--help all", which has a line for each row of option_table.
  */
 #ifndef RLOCK_HELP_H
 #define RLOCK_HELP_H
