@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A reader types rlock-tutorial(7) into two terminals of 80 columns, and sees what the page shows.
-# Only the user, process IDs, holder IDs and times may differ.
+# Only the user, process IDs, holder IDs, line numbers and times may differ.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -43,8 +43,9 @@ screen() { sed -E 's/\r$//; s/.*\r//; s/\x1b\[[0-9;]*[A-Za-z]//g' "$T/$1/raw"; }
 output() { screen "$1" | grep -vE '^([ab]\$ |\^[CZ]$|\[1\]|Terminated|rlock -k |$)'; }
 
 alike() {
-  sed -E "s,$T,/home/ann,; s/root@/ann@/g; s/(pid |web1:)[0-9]+/\1PID/; s/ id [0-9a-f]{8}/ id ID/
-    s/[0-9-]{10} [0-9:]{5,8}/TIME/; s/[0-9.]+ s\b/SECONDS/; s/(waiting .* for ann@web1).*/\1/"
+  sed -E "s,$T,/home/ann,; s/$(id -un)@/ann@/g; s/(started by|of the crontab) [^ )]+/\1 ann/; s/(pid |web1:)[0-9]+/\1PID/; s/ id [0-9a-f]{8}/ id ID/
+    s/running line [0-9]+/running line N/; s/(due at .*:00) .*/\1 UTC/
+    s/[0-9-]{10} [0-9:]{5,8}/TIME/; s/[0-9.]+ s\b/SECONDS/; s/ +/ /g; s/(waiting .* for ann@web1).*/\1/"
 }
 
 at_prompt() { [[ $(screen "$1" | tail -n 1) == "$1\$ " ]]; }
@@ -56,6 +57,9 @@ is_settled() {
   grep -qsE "^[0-9]+ \(sleep\) . [0-9]+ $REPLY " /proc/[0-9]*/stat
 }
 
+# The job's next period begins at 02:00 on this host.  It must not begin between two of the reader's runs.
+is_early_in_period() { [[ $(env -u TZ date +%H%M) != 015[89] ]]; }
+
 shows() { diff "$T/$1.wanted" <(output "$1" | alike); }
 
 follow() { # STEP TERMINAL TEXT
@@ -63,6 +67,7 @@ follow() { # STEP TERMINAL TEXT
   case $1 in
   type)
     wait_until "$WAIT_BOUND" at_prompt "$2"
+    [[ $3 != 'rlock --register '* ]] || wait_until 200 is_early_in_period
     types "${3/5c1e07ab/$(screen "$2" | sed -n 's/^ *id //p')}"
     [[ $3 != redis-server* ]] || wait_until "$WAIT_BOUND" "$REDIS_CLI" -s "$T/demo.sock" ping
     [[ $3 != *' sleep 1h'* ]] || wait_until "$WAIT_BOUND" is_settled "$2"
@@ -85,11 +90,15 @@ catch_up() {
   done
 }
 
-@test "the tutorial works as printed, and does not touch the server that the host is set up for" {
+@test "the tutorial works as printed, and leaves the crontab and the server of the host as they were" {
   local step previous='' line connections
   mkdir "$T/bin"
   ln -s "$RLOCK" "$T/bin/rlock"
   ln -s "$(type -P "$SERVER")" "$T/bin/redis-server"
+  here "$T/bin/crontab" "[ \"\$1\" = -l ] && exec cat '$T/installed'" "cp \"\$1\" '$T/installed'"
+  # A job gets none of the terminal's variables, so the reader's crontab supplies the host's name.
+  printf '%s\n' "LD_PRELOAD=$RLOCK_PROGS/sample_host" SAMPLE_HOST=web1 '@daily own-job' |
+    tee "$T/installed" >"$T/original"
   printf '%s\n' "url = $RLOCK_URL" 'ttl = 1h' >"$T/rlock.conf"
   connections=$(r info stats | tr -d '\r' | sed -n 's/^total_connections_received://p')
   touch "$T"/{a,b}.wanted
@@ -109,5 +118,6 @@ catch_up() {
   catch_up
 
   is "$(output a | tail -n 1)" 76
+  diff "$T/original" "$T/installed"
   said <(r info stats) "^total_connections_received:$((connections + 1))\b"
 }
