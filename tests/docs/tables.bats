@@ -127,8 +127,7 @@ line() { tr '\n' ' ' | sed 's/ $//'; }
 }
 
 @test "FORMATS: the outcomes that are listed are those that the program knows" {
-  is "$(manual_section 'THE REPORT' | awk '/^\.It Cm outcome/ { on = 1; next }
-    /^\.It/ { on = 0 } on && /^\.Cm/ { print $2 }' | sort | line)" \
+  is "$(manual_section 'THE REPORT' | sed -n 's/^\.It Cm \([a-z]*\) Ta .*/\1/p' | sort | line)" \
     "$(sed -n '/^exit_status_outcome_word/,$s/.*return "\([a-z]*\)";.*/\1/p' \
       "$RLOCK_TESTS/../src/output/exit_status.c" | sort -u | line)"
 }
@@ -195,7 +194,7 @@ object() {
     count=$((count + 1))
     grep -qF -- "$text" <<<"$said" || { echo "no such message: $text"; return 1; }
   done < <(manual_section MESSAGES | sed -n 's/^\.Ss //p')
-  is "$count" 9
+  is "$count" 7
 }
 
 @test "FORMATS: the checks of --doctor are those that the program makes" {
