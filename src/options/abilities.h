@@ -26,7 +26,8 @@ int abilities_check_options(const struct config *cfg, struct fault *fault);
 
 /* Is this -s with several servers?  Several servers have no shared locks, so such a run works only
  * if it joins another run's lock, which is not known until it starts.  If it cannot join,
- * abilities_refuse_shared_lock sets a FAULT_USAGE, and returns -1. */
+ * abilities_refuse_shared_lock sets a FAULT_USAGE, and returns -1.  If the run has a token to join,
+ * but its outer run has already gone, it takes the lock exclusively. */
 bool abilities_share_only_turns(const struct config *cfg);
 int abilities_refuse_shared_lock(const struct config *cfg, struct fault *fault);
 

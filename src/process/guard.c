@@ -100,7 +100,8 @@ guard_fork_worker(struct guard *g, struct front_memory *memory, int64_t check_at
 	 * worker's children.  So if there are such jobs, the front does not adopt the worker's
 	 * children, and kills only the command's process group.  At a terminal, the jobs are in
 	 * that group, too.  There the front adopts the worker's children anyway, and remembers the
-	 * jobs in order to spare them. */
+	 * jobs in order to spare them.  If such a job leaves an orphan, the front adopts it, and
+	 * cannot tell it from the command's processes, so it kills that orphan, too. */
 	g->began_childless = waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == -1;
 	if (!g->began_childless)
 		process_table_append_children(&g->old_children, g->front.pid);
@@ -188,7 +189,10 @@ is_forwarded_key(struct loop_signal signal)
 
 /* A caller such as npm or timeout(1) gets Ctrl-C together with rlock, and then sends rlock a SIGINT
  * of its own, which must not count as another signal.  A sender in another process group did not
- * get that Ctrl-C.  A sender that has already exited may have got it. */
+ * get that Ctrl-C.  A sender that has already exited may have got it.
+ *
+ * In "sudo rlock ... | tee", sudo may relay Ctrl-C as an ordinary SIGINT.  rlock has then seen no key,
+ * so it starts the SIGKILL timer.  sudo may also repeat the SIGHUP of a hangup. */
 static bool
 is_echo_of_ctrl_c(const struct guard *g, struct loop_signal signal)
 {

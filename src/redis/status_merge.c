@@ -132,7 +132,10 @@ collect_holders(const struct status_merge *m, struct lock_status *status)
 }
 
 /* `status` comes from one server, which may lack the link of a run: the run starts once a majority
- * has granted it the lock.  So add the links of all servers that have answered. */
+ * has granted it the lock.  So add the links of all servers that have answered.
+ *
+ * If one server has missed the end of a step, that step therefore counts as running until its lease
+ * expires there.  Until then, --stop waits, and --release with --id or --note exits with 75. */
 static int
 collect_links(const struct status_merge *m, struct lock_status *status)
 {

@@ -25,7 +25,7 @@ job_start_note_skip(const struct job_start *j, const struct skip *skip)
 
 /* The job is due, but the run is not in the queue of the job's lock, so --status would report the
  * job as missed.  To show that a run is waiting, listen on the job's channel until the wait
- * ends. */
+ * ends.  If the Redis user may not subscribe, the period does show as missed during the wait. */
 static void
 show_that_job_waits(struct job_start *j)
 {

@@ -12,6 +12,8 @@ local function is_skipped_by_once(once)
 end
 
 -- Records the success of the run with this token, whose command took run_ms, for keep_ms.
+-- If the user changes the time of --once, the existing marker keeps its expiry, so the new time
+-- applies only from the next success.
 local function record_once_marker(token, run_ms, keep_ms)
   call('SET', done_key, format_integer(now) .. ' ' .. run_ms .. ' ' .. token,
     'PX', format_integer(keep_ms))

@@ -90,6 +90,8 @@ end
 
 -- No command holds the lock, but a run that has waited for its turn may be about to start.  If there
 -- is a holder, such as one from --acquire, the run may have to wait for it without a limit.
+-- If such a run is killed before it starts, its member stays for up to WAITING_MS (two minutes), and
+-- --pause waits for it that long.
 local function reply_with_waiter(waiters)
   local is_held
   for _, holder in ipairs(holders) do
