@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# "The server is down, and you must act" in rlock-troubleshooting(7), step by step.
+# AN OUTAGE in rlock-troubleshooting(7), step by step.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -8,10 +8,7 @@ load docs
 load deploy
 
 # step TEXT: prints the command in the running text that begins like this.
-step() {
-  sed -n '/^\.Ss The server is down/,/^\.El/p' "$MANUAL/rlock-troubleshooting.7" |
-    sed -n "s/ [.,]\$//; s/^\\.Ql \\($1.*\\)/\\1/p" | grep .
-}
+step() { quoted 'AN OUTAGE' "$1" | grep .; }
 
 # cron_starts: the manual's marked line for nightly, in the background.  Its period has begun in this
 # minute, and lasts a day.
@@ -26,7 +23,7 @@ cron_starts() {
 
 waits_for_server() { wait_line "$1" 'trying again'; }
 
-@test "outage, steps 1 and 2: --doctor tells whether a host reaches the server, and an empty one locks, but has no freeze" {
+@test "in an outage, --doctor tells whether a host reaches the server, and an empty one locks, but has no freeze" {
   sh -c "$(incident 1)"
   try sh -c "$(step 'rlock --doctor')"
   [[ $output == *"ok    url"* && $output != *'Connection refused'* ]]
@@ -41,7 +38,7 @@ waits_for_server() { wait_line "$1" 'trying again'; }
   is "$status" 75
 }
 
-@test "outage, step 3: a marked line waits for the server, and then runs" {
+@test "in an outage, a marked line waits for the server, and then runs" {
   redis_down
   cron_starts
   waits_for_server "$T/cron.err"
@@ -51,7 +48,7 @@ waits_for_server() { wait_line "$1" 'trying again'; }
   ran 1
 }
 
-@test "outage, step 3: a waiting job that is ended does not run, and no host repeats work that is then recorded" {
+@test "in an outage, a waiting job that is ended does not run, and no host repeats work that is then recorded" {
   local found
   redis_down
   cron_starts
@@ -70,7 +67,7 @@ waits_for_server() { wait_line "$1" 'trying again'; }
   ran 1
 }
 
-@test "outage, step 4: a hotfix follows the rollback of the running deploy, and a canceled one never starts" {
+@test "in an outage, a hotfix follows the rollback of the running deploy, and a canceled one never starts" {
   local running
   install_deploy plain
   sed -i 's/-t 3m/-t 8/' deploy
@@ -95,7 +92,7 @@ waits_for_server() { wait_line "$1" 'trying again'; }
   unsaid v41.1 <(rlock --runs "$K")
 }
 
-@test "outage, step 4: with the mark, only the rollout itself runs without a server" {
+@test "in an outage, a script that takes unfinished:prod refuses, and only the rollout itself runs" {
   redis_down
   allow rollout v41.1
   try sh -c "$(recipe hotfix-without-server)"
