@@ -18,7 +18,7 @@ remote_setup() {
   cp rollout.sh "$T/home/activate.sh"
   printf '%s\n' '#!/bin/bash' "exec <>'$T/stdin'" 'VERSION=$1' "exec $(recipe ssh-nested)" |
     install /dev/stdin activate
-  here activate-all.sh "$(quoted SCRIPTS "trap 'kill")" \
+  here activate-all.sh "$(quoted 'REMOTE WORK' "trap 'kill")" \
     'for host in web1 web2; do ./activate "$1$host" & pids="$pids $!"; done' \
     'for pid in $pids; do wait "$pid" || failure=$?; done' 'exit "${failure:-0}"'
 }
@@ -38,11 +38,11 @@ cleans_up_slowly() {
 
 has_logged() { [[ $(grep -cx "$2" "$T/log") == "$1" ]]; } # COUNT PATTERN
 
-rollout_is() { here rollout.sh "$(quoted DEPLOYS trap)" "$1"; }
+rollout_is() { here rollout.sh "$(quoted 'SETTING UP' trap)" "$1"; }
 
 # The rollback is a remote run, so it takes the lock.
 rolls_back_remotely() {
-  here rollback.sh "$(quoted DEPLOYS 'exec >>')" './activate old'
+  here rollback.sh "$(quoted 'SETTING UP' 'exec >>')" './activate old'
   allow activate old
 }
 
@@ -133,7 +133,7 @@ rolls_back_remotely() {
   deploys v2
   wait_waiters 1
 
-  try sh -c "$(quoted 'WHO GOES NEXT' 'rlock --stop')"
+  try sh -c "$(quoted 'A BUSY LOCK' 'rlock --stop')"
   is "$status" 75
   has_started cleanup
   has_holders 2
@@ -195,7 +195,7 @@ rolls_back_remotely() {
   remote_setup
   cleans_up_slowly
   rollout_is "$(recipe ssh-parallel) new-"
-  here rollback.sh "$(quoted DEPLOYS 'exec >>')" "$(recipe ssh-parallel) old-"
+  here rollback.sh "$(quoted 'SETTING UP' 'exec >>')" "$(recipe ssh-parallel) old-"
   allow activate old-web1
   allow activate old-web2
   for ending in INT TERM stop; do
@@ -324,9 +324,9 @@ rolls_back_remotely() {
   done
 }
 
-@test "the example with a token frees its lock after a failure or --stop, but not after a cancellation" {
+@test "the example with a token releases its lock after a failure or --stop, but not after a cancellation" {
   local ending example
-  example=$(manual_examples rlock.1 | grep -z '^TOKEN=' | tr -d '\0')
+  example=$(manual_examples rlock-recipes.7 | grep -z '^TOKEN=' | tr -d '\0')
   here deploy.sh 'exec ./rollout.sh v1'
   for ending in failure stop cancellation; do
     bg perl -e 'setpgrp; exec @ARGV' sh -c "$example"

@@ -5,7 +5,7 @@
 WAIT_BOUND=30
 
 # project_setup: the working directory is a repository, and rlock is in the PATH.  It has the scripts
-# of DEPLOYS.  The steps write their name and the status of deploy:prod to $T/ran.
+# of rlock-deploys(7).  The steps write their name and the status of deploy:prod to $T/ran.
 project_setup() {
   local name
   [[ -x ${PIPELINE_TOOLS:-}/bin/act ]] || skip 'the tools are missing: make deps-pipelines'
