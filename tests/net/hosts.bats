@@ -51,7 +51,7 @@ has_hosts_until_forgotten() {
 }
 
 @test "the manual's user needs no further permission, even if it is restricted to one prefix" {
-  eval "$(setuser_command <"$MANUAL/rlock-servers.7")"
+  eval "$(setuser_command <"$MANUAL/rlock-admin.7")"
   export RLOCK_URL=redis://jobs:secret@127.0.0.1:$REDIS_PORT
   has_hosts_until_forgotten job
 

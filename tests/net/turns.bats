@@ -33,7 +33,7 @@ teardown() {
 # use_manuals_user [RULES...]: with these changes to its permissions.
 use_manuals_user() {
   r acl deluser jobs
-  eval "$(setuser_command <"$MANUAL/rlock-servers.7")"
+  eval "$(setuser_command <"$MANUAL/rlock-admin.7")"
   is "$(r acl setuser jobs "$@")" OK
   export RLOCK_URL=unix://jobs:secret@$REDIS_SOCK
 }

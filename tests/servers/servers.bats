@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The servers and proxies that rlock-servers(7) lists as tested.  `make deps-servers`
+# The servers and proxies that rlock-admin(7) lists as tested.  `make deps-servers`
 # installs them.
 # shellcheck disable=SC2153
 

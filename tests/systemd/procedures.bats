@@ -536,7 +536,7 @@ rotation_outlasts_reboot() {
 install_backup() {
   local command key
   command=$(recipe every-host | converted | cut -d' ' -f6- | sed 's/--max-run/--attempts 2 &/')
-  key=$(quoted 'ONE CRONTAB FOR ALL HOSTS' backup:)
+  key=$(quoted SYSTEMD backup:)
   recipe recon.service | sed "/^ExecStart/,+1c ExecStart=/usr/bin/${command/'backup:$(uname -n)'/$key}" |
     append "$1" "$UNITS/backup.service"
   printf '%s\n' '#!/bin/sh' 'echo "$RLOCK_KEY" >>/root/ran; exit "$(cat /root/end)"' |
