@@ -1,10 +1,15 @@
 #!/usr/bin/env bats
 # In an outage, the lease can leave a command less time than --kill-after.  The documents must not
-# promise more than protocol/lease_times allows.
+# promise more than protocol/lease_times allows.  The last test checks the output in rlock-scripts(7).
 # shellcheck disable=SC2016
 
 load ../lib/rlock
 load docs
+
+setup_file() { redis_start; }
+teardown_file() { redis_stop; }
+setup() { rlock_setup; }
+teardown() { rlock_teardown; }
 
 # For each block of code with --kill-after, prints "TTL|KILL_AFTER|SECONDS|HEADING".  SECONDS is what the
 # rest of its section says that the command gets in an outage.
@@ -44,11 +49,11 @@ gets_all() { "$RLOCK_PROGS/cleanup_ms" "$@" | awk '{ ok = $1 == $2 } END { exit 
   done
 }
 
-# in_table ROW COLUMN: prints a cell of the tables of leases in rlock(1), without its unit.
+# in_table ROW COLUMN: prints a cell of the tables of leases, without its unit.
 in_table() {
   awk -F ' Ta ' -v row="$1" -v column="$2" \
     '/^\.It/ && index($1, row) { sub(/^Em -t | s$/, "", $(column + 1)); print $(column + 1) }' \
-    "$MANUAL/rlock.1"
+    "$MANUAL/rlock.1" "$MANUAL/rlock-scripts.7"
 }
 
 # rounds_down_to SECONDS FIELD TTL KILL_AFTER: this number of cleanup_ms is up to 5 % more than SECONDS.
@@ -67,7 +72,7 @@ survives() {
   fi
 }
 
-@test "the tables of leases in rlock(1) have the times that rlock computes" {
+@test "the tables of leases in rlock(1) and rlock-scripts(7) have the times that rlock computes" {
   local column ttl
   is "$(in_table 'the cleanup in an outage' 1)" "$(gets 30s 1h)"
   is "$(in_table 'the cleanup in an outage' 2)" "$(gets '' 1h)"
@@ -85,4 +90,22 @@ survives() {
   for seconds in 40 45 46 60 600 86400; do
     gets_all $((3 * seconds)) "$seconds"
   done
+}
+
+alike() { sed -E 's/[^ ]+@[^ ]+ \(pid/HOLDER (pid/; s/pid [0-9]+/PID/; s/asked at [0-9-]+ [0-9:]+/ASKED/'; }
+
+@test "rlock-scripts(7) shows the messages about a killed script, and about a busy lock" {
+  local step
+  T=$T bg "$RLOCK" -k sync -c 'sleep 100 & echo $! >"$T/step.pid"; echo $$ >"$T/script.pid"; wait' 2>"$T/err"
+  step=$(wait_pidfile "$T/step.pid")
+  wait_until "$WAIT_BOUND" grep -qx sleep "/proc/$step/comm"
+
+  CI=1 try "$RLOCK" -k sync -n true
+  is "$status $(alike <<<"$output")" "75 $(sample sync-busy | alike)"
+
+  kill "$(wait_pidfile "$T/script.pid")"
+  ended "$PID"
+  is "$status $(alike <"$T/err")" "143 $(sample sync-killed | alike)"
+  kill "$step"
+  wait_no_key lock:sync
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2016,SC2034,SC2153,SC2154
-# deploy.bash: the scripts of DEPLOYS in rlock-recipes(7), on a server that keeps its data.  It is for
-# a bats file that has loaded rlock.bash and docs.bash.
+# deploy.bash: the scripts of rlock-deploys(7), on a server that keeps its data.  It is for a
+# bats file that has loaded rlock.bash and docs.bash.
 
 setup() {
   redis_start --appendonly yes --appendfsync always
@@ -39,8 +39,8 @@ echo end >>"$T/log"
 exit "$(cat "$T/$step.$1")"
 END
   )
-  here rollout.sh "$(quoted DEPLOYS trap)" "$body"
-  here rollback.sh "$(quoted DEPLOYS 'exec >>')" "$body"
+  here rollout.sh "$(quoted 'SETTING UP' trap)" "$body"
+  here rollback.sh "$(quoted 'SETTING UP' 'exec >>')" "$body"
 
   install /dev/stdin "$T/bin/rlock" <<'END'
 #!/bin/sh
@@ -85,7 +85,7 @@ next_deploy_runs() {
   unsaid overlap "$T/log"
 }
 
-# next_deploy_is_refused VERSION: even a hotfix, until that version's mark is removed.
+# next_deploy_is_refused VERSION: even a hotfix, until that version's unfinished:prod is released.
 next_deploy_is_refused() {
   allow rollout next
   try ./deploy next hotfix

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# DEPLOYS of rlock-recipes(7), as people use it.  recipes_deploy_ci.bats has what CI systems do to it.
+# The scripts of rlock-deploys(7), as people use them.  recipes_deploy_ci.bats has what CI does to them.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -7,7 +7,7 @@ load ../lib/pty
 load docs
 load deploy
 
-@test "a deploy exits with 0, 1 or 2, and the history has its version, with or without the mark" {
+@test "a deploy exits with 0, 1 or 2, and the history has its version, with or without unfinished:prod" {
   local form
   for form in plain marked; do
     install_deploy "$form"
@@ -135,7 +135,7 @@ load deploy
 
 @test "the rollback waits for a step of the rollout that is slow to stop" {
   here tool 'trap "" TERM' 'echo tool >>"$T/log"' 'until [ -e "$T/go" ]; do sleep 0.02; done' 'echo end >>"$T/log"'
-  here rollout.sh "$(quoted DEPLOYS trap)" ./tool 'echo switched >>"$T/log"'
+  here rollout.sh "$(quoted 'SETTING UP' trap)" ./tool 'echo switched >>"$T/log"'
   allow rollback v1
   deploys v1
   has_started tool
@@ -146,7 +146,7 @@ load deploy
   log_is 'tool,end,rollback v1,end'
 }
 
-@test "the step of a killed rollout keeps the lock, and the mark stays" {
+@test "the step of a killed rollout keeps the lock, and unfinished:prod stays held" {
   local form signal
   here rollout.sh 'sh -c "$SH_HOLD" step.pid &' 'echo $$ >rollout.pid' wait
   allow rollback v1
@@ -284,7 +284,7 @@ interrupted_by() {
   log_is 'rollout v1,end'
 }
 
-@test "a freeze and a mark survive a restart of the server" {
+@test "a freeze and unfinished:prod survive a restart of the server" {
   allow rollout v1 7
   allow rollback v1 7
   not ./deploy v1
@@ -297,7 +297,7 @@ interrupted_by() {
   next_deploy_is_refused v1
 }
 
-@test "a deploy that ends during an outage still removes its mark" {
+@test "a deploy that ends during an outage still releases unfinished:prod" {
   rolls_out v1
   redis_down
   allow rollout v1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# DEPLOYS of rlock-recipes(7) in CI: cancellations, pipelines with several jobs, and ssh.
+# The scripts of rlock-deploys(7) in CI: cancellations, pipelines with several jobs, and ssh.
 # shellcheck disable=SC2016,SC2153
 
 load ../lib/rlock
@@ -12,8 +12,9 @@ load ssh
 
 # job VERSION: starts a deploy as a runner does, in a process group of its own.  Sets JOB.
 job() {
-  VERSION=$1 bg perl -e 'setpgrp; exec @ARGV' bash -ec "$(quoted DEPLOYS 'exec ..deploy' | sed 's/\\(dq/"/g')" \
-    >"$T/$1.out" 2>&1
+  local line
+  line=$(quoted 'CONTINUOUS INTEGRATION' 'exec ..deploy' | sed 's/\\(dq/"/g')
+  VERSION=$1 bg perl -e 'setpgrp; exec @ARGV' bash -ec "$line" >"$T/$1.out" 2>&1
   JOB=$PID
 }
 
@@ -30,9 +31,9 @@ reach() {
   case $1 in
   queue) hold ;;
   check) echo '--status freeze:prod' >"$T/pause" ;;
-  mark) echo '--acquire *' >"$T/pause" ;;
+  begin) echo '--acquire *' >"$T/pause" ;;
   rollback) allow rollout v1 7 ;;
-  unmark) echo '--release *' >"$T/pause"; allow rollout v1 ;;
+  finish) echo '--release *' >"$T/pause"; allow rollout v1 ;;
   esac
 
   job v1
@@ -45,7 +46,7 @@ reach() {
 
 canceled_in_each_phase() { # SYSTEM
   local phase
-  for phase in queue check mark; do
+  for phase in queue check begin; do
     reach "$phase"
     "$1_cancels"
     ended "$JOB"
@@ -78,7 +79,7 @@ canceled_in_each_phase() { # SYSTEM
     next_deploy_is_refused v1
   done
 
-  reach unmark
+  reach finish
   "$1_cancels"
   pass_ms 300
   rm "$T/pause"
@@ -95,7 +96,7 @@ canceled_in_each_phase() { # SYSTEM
   canceled_in_each_phase gitlab
 }
 
-@test "without the mark, a queued deploy starts once a cut rollback is dead" {
+@test "without unfinished:prod, a queued deploy starts once a cut rollback is dead" {
   local system
   install_deploy
   for system in github gitlab; do
@@ -129,7 +130,7 @@ canceled_in_each_phase() { # SYSTEM
 
 # --- pipelines -------------------------------------------------------------------------------------
 
-# take github|gitlab: runs the first job of that pipeline, and sets STEP and GIVE_BACK to the others.
+# take github|gitlab: runs the first job of that pipeline, and sets STEP and RELEASE_STEP to the others.
 take() {
   recipe "$1-jobs" >jobs.yml
   rm -f lock.env "$T"/roll{out,back}.*
@@ -138,10 +139,10 @@ take() {
 
   if [[ $1 == github ]]; then
     bash -ec "$(yaml jobs.yml jobs.take.steps.1.run)"
-    STEP=$(yaml jobs.yml jobs.deploy.steps.2.run) GIVE_BACK=$(yaml jobs.yml jobs.give-back.steps.1.run)
+    STEP=$(yaml jobs.yml jobs.deploy.steps.2.run) RELEASE_STEP=$(yaml jobs.yml jobs.release.steps.1.run)
   else
     bash -ec "$(yaml jobs.yml take.script)"
-    STEP=$(yaml jobs.yml deploy.script) GIVE_BACK=$(yaml jobs.yml give-back.script)
+    STEP=$(yaml jobs.yml deploy.script) RELEASE_STEP=$(yaml jobs.yml release.script)
   fi
   TOKEN=$(cut -d= -f2- lock.env)
   LOCK_TOKEN=$TOKEN
@@ -162,7 +163,7 @@ step() {
     deploys queued
     wait_waiters 1
 
-    try bash -ec "$GIVE_BACK"
+    try bash -ec "$RELEASE_STEP"
     is "$status $output" '0 '
     try bash -ec "$STEP"
     is "$status" 76
@@ -187,7 +188,7 @@ step() {
       ended "$JOB"
       not is "$status" 0
       wait_until "$WAIT_BOUND" has_holders 1
-      bash -ec "$GIVE_BACK"
+      bash -ec "$RELEASE_STEP"
       no_key
       is "$(tail -n 2 "$T/log" | xargs)" 'rollback v1 end'
       next_deploy_runs
@@ -221,7 +222,7 @@ runner_dies() {
     allow rollout v1
     try bash -ec "$STEP"
     [[ "$status $output" == '0 '*'waiting for its turn'* ]]
-    bash -ec "$GIVE_BACK"
+    bash -ec "$RELEASE_STEP"
     log_is 'rollout v1,rollout v1,end'
     no_key
   done
@@ -278,7 +279,7 @@ runner_dies() {
     allow rollout v2
     exits_with 0 "$first"
     exits_with 0 "$JOB"
-    bash -ec "$GIVE_BACK"
+    bash -ec "$RELEASE_STEP"
     no_key
   done
 }
@@ -293,7 +294,7 @@ runner_dies() {
     pass_ms 2500 # longer than a step without -w would try
     redis_up
     exits_with 0 "$JOB"
-    try bash -ec "$GIVE_BACK"
+    try bash -ec "$RELEASE_STEP"
     is "$status $output" '0 '
     log_is 'rollout v1,end'
     is "$(rlock --runs --json "$K" | jq -r .note | head -n 1)" v1
@@ -306,7 +307,7 @@ runner_dies() {
   sh -c "$(incident 1)"
   step
   exits_with 75 "$JOB"
-  bash -ec "$GIVE_BACK"
+  bash -ec "$RELEASE_STEP"
   try ./deploy v2
   [[ "$status $output" == '75 '*INC-42* ]]
   log_is ''
@@ -327,7 +328,7 @@ runner_dies() {
   allow rollout v2
   deploys v2 hotfix
   wait_waiters 1
-  bash -ec "$GIVE_BACK"
+  bash -ec "$RELEASE_STEP"
   exits_with 0 "$PID"
   log_is 'rollout v1,rollback v1,end,rollout v2,end'
 }
