@@ -5,6 +5,17 @@
  * When the clocks change by up to three hours, a fixed time that is skipped is due right after the
  * change, and one that repeats is due once.  An expression whose minute or hour begins with '*'
  * gets no such adjustment: it is due whenever the local time matches.
+ *
+ * These are the rules of Debian's cron, and of cronie without CRON_TZ.  Other schedulers differ in
+ * the following cases, in which rlock can skip a run with a warning, or report the job as overdue:
+ * - If the clocks skip a time, Kubernetes, systemd, and cronie with CRON_TZ omit that run.
+ *   supercronic starts it an hour early.
+ * - If the clocks repeat a time, supercronic uses the second occurrence, and Kubernetes uses both.
+ *   systemd starts an hourly job in only one of the two hours.
+ * - If the day of the month is '*' with a step, and a weekday is given, Kubernetes, supercronic and
+ *   BusyBox need only one of the two fields to match.
+ * - If the day of the month is '*' with the step 2, BusyBox runs the job on the even days.
+ * - Kubernetes and supercronic exclude Sunday from the weekday "1/2".
  */
 #ifndef RLOCK_SCHEDULE_H
 #define RLOCK_SCHEDULE_H
