@@ -12,7 +12,7 @@ from address import ALL, OUTAGES, RETRIED, STATUSES
 from plain_run import nested, rlock, section, step, wrapped
 from setups import SETUPS, Majority, OneServer
 from store import EXCLUSIVE, HOUR, OK, POOL, make_outer_token, make_token
-from sweep import expect, manual, sweep
+from sweep import expect, sweep
 
 TIMEOUT = 2  # the default of --connect-timeout and --command-timeout; all times are in seconds
 OUTAGE = 8  # a waiter in the queue asks again after 5 seconds, and that request has to time out
@@ -152,12 +152,12 @@ class Wait:
         self.run.expect_status(status)
 
 
-# What the manual says.  These functions return a status, and the earliest and latest time.
+# How a wait has to end.  These functions return a status, and the earliest and latest time.
 
 def overrun(condition):
     if condition != "frozen":
         return 0
-    manual("rlock-limits.7", "a run can overrun -w or -r by up to a second")
+    # The last request gets up to a second for its answer, even beyond -w or -r.
     return 1
 
 
@@ -169,7 +169,7 @@ def end_at_limit(waiter, seconds, condition):
 
     # If a vote times out in the last try, the release that follows it has to time out, too.  Only
     # with SHORT_WAIT is that certain; otherwise it depends on the random pauses between the tries.
-    manual("rlock-limits.7", "With several servers, it can take another second to release")
+    # That release takes up to another second.
     return (latest + TICK if seconds == SHORT_WAIT.wait else seconds), latest + 1
 
 
@@ -178,16 +178,15 @@ def end_of_new_run(waiter, limit, condition):
     if condition in DENIALS:
         return status, 0, 0
     if condition in REFUSED_WRITES and not limit.wait:
-        manual("rlock-limits.7", "A new run retries a refused write only with -w")
+        # A refusal may last, so a new run retries it only if -w limits the wait.
         return status, 0, 0
     if condition == "READONLY" and not waiter.has_queue:
-        manual("rlock-limits.7", "With several servers, it gives up at once")
+        # READONLY is retried in case of a failover, and independent servers have none.
         return status, 0, 0
     if limit is SINGLE_TRY:
         seconds = TIMEOUT if condition == "frozen" else 0
     else:
-        manual("rlock-servers.7", "keeps trying to connect until -w or, without that option,"
-               " --connect-timeout expires")
+        # A new run keeps trying to connect until -w or, without it, --connect-timeout expires.
         if limit.wait:
             return status, *end_at_limit(waiter, limit.wait, condition)
         seconds = TIMEOUT
@@ -199,16 +198,15 @@ def end_of_waiter(waiter, limit, condition):
     if condition in DENIALS:
         return 77, 0, seconds  # at the next request
     if condition == "OOM" and not waiter.has_queue:
-        manual("rlock-limits.7", "Several servers have no queue, so their waiters treat OOM as a"
-               " new run does")
+        # Several servers have no queue, so their waiters treat OOM as a new run does.
         return (78, seconds, seconds) if limit.wait else (78, 0, 0.1)  # at the first poll
 
     counts_polls = waiter.polls and seconds == limit.retries
     if counts_polls and condition == "healthy":
-        manual("rlock-limits.7", "it can give up after half of that time")
+        # -r counts the polls, and each delay between two polls is shortened by up to half.
         return 75, seconds / 2, seconds - TICK
     if counts_polls and condition == "frozen" and seconds < TIMEOUT:
-        manual("rlock-limits.7", "A hung server can thus extend the wait by --command-timeout")
+        # -r does not count the wait for a reply, so a hung server adds --command-timeout.
         return 75, seconds + overrun(condition), seconds + TIMEOUT + overrun(condition)
     return 75, *end_at_limit(waiter, limit.seconds, condition)
 
@@ -239,7 +237,7 @@ def check_free_after_outage(waiter, limit, condition, is_new):
 def check_busy_after_outage(waiter, limit, condition, is_new):
     wait = outlast_outage(waiter, limit, condition, is_new)
     if waiter.polls and limit.retries:
-        manual("rlock-limits.7", "a short outage can double it")
+        # -r counts the polls, and a failed try is not a poll, so an outage can double the wait.
         wait.expect_to_give_up(75, limit.seconds + TICK, 2 * limit.seconds)
     else:
         wait.expect_to_give_up(75, limit.seconds, limit.seconds)
