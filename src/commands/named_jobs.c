@@ -65,7 +65,7 @@ report_unmatched_pattern(const struct search *search, const char *pattern)
 		    name, prefix, SUGGESTION_TEXT(cfg, list));
 	else
 		log_say(&cfg->log, LOG_LEVEL_NORMAL,
-		    "'%.100s' under the prefix '%.100s' is a lock, but not a job with --every, so nothing has changed (%s; see \"Freezes and hotfixes\" in rlock-recipes(7))",
+		    "'%.100s' under the prefix '%.100s' is a lock, but not a job with --every, so nothing has changed (%s; see \"Freezes and hotfixes\" in rlock-deploys(7))",
 		    name, prefix,
 		    cfg->verb == VERB_PAUSE ? "to freeze it, hold it with --acquire and -t" :
 					      "a freeze ends with --release");

@@ -64,7 +64,7 @@ refuse_unknown(struct span name, struct span value, struct fault *fault)
 
 	return fault_refuse(fault,
 	    is_login ? "write password= instead, and user= for a user name" :
-		       "see SERVERS in man rlock-limits",
+		       "see URL PARAMETERS in man rlock-admin",
 	    "the URL has an unknown parameter '%.*s'", (int)name.len, name.at);
 }
 

@@ -22,3 +22,13 @@ anchors() { sed -n '/^```/,/^```/d; s/^##* //p' "$1" | tr 'A-Z ' 'a-z-' | tr -cd
   done
   between 200 "$count" 1000
 }
+
+@test "each heading that a message or a comment names is on the page that it names" {
+  local heading page count=0
+  local pattern='(\\?"[A-Z][^"\\]+\\?"|[A-Z]{2,}( [A-Z]+)*) in (man )?rlock-[a-z]+'
+  while IFS=$'\t' read -r heading page; do
+    count=$((count + 1))
+    grep -qixE "#+ $heading" "$MANUAL/$page".[1-9].md || { echo "$page has no heading $heading"; return 1; }
+  done < <(grep -rhoE "$pattern" "$RLOCK_TESTS/../src" | tr -d '\\"' | sed -E 's/ in (man )?(rlock-[a-z]+)$/\t\2/')
+  between 12 "$count" 100
+}
