@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# rlock's container image by itself, as the README has it for a Mac.
+# rlock's container image by itself, as src/packaging/README.md has it for a Mac.
 
 load systemd
 load docker
@@ -10,7 +10,7 @@ setup_file() {
   guest docker pull localhost:5000/rlock:2
 }
 
-readme_line() { readme_examples | tr '\0' '\n' | grep '^docker run ' | from_registry; }
+readme_line() { readme_examples "$RLOCK_TESTS/../src/packaging/README.md" | tr '\0' '\n' | grep '^docker run ' | from_registry; }
 
 # image ARGUMENTS...: tries the README's command as the user ann, with other arguments for rlock.
 image() {
