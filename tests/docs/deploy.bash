@@ -11,7 +11,7 @@ setup() {
   cd "$T/work" || return
   export PATH=$T/bin:$PATH HOME=$T T
   write_programs
-  install_deploy marked
+  install_deploy unfinished
 }
 
 teardown() {

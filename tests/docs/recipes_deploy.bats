@@ -9,7 +9,7 @@ load deploy
 
 @test "a deploy exits with 0, 1 or 2, and the history has its version, with or without unfinished:prod" {
   local form
-  for form in plain marked; do
+  for form in plain unfinished; do
     install_deploy "$form"
     allow rollout "it's good"
     allow rollout bad 7
@@ -106,7 +106,7 @@ load deploy
 
 @test "an incident: --stop waits for the rollback, and then only the hotfix is deployed" {
   local form running queued
-  for form in plain marked; do
+  for form in plain unfinished; do
     install_deploy "$form"
     rolls_out "$form"
     running=$PID
@@ -151,7 +151,7 @@ load deploy
   here rollout.sh 'sh -c "$SH_HOLD" step.pid &' 'echo $$ >rollout.pid' wait
   allow rollback v1
   ulimit -c 0
-  for form in plain:KILL marked:SEGV; do
+  for form in plain:KILL unfinished:SEGV; do
     signal=${form#*:}
     install_deploy "${form%:*}"
     rm -f ./*.pid
@@ -179,7 +179,7 @@ load deploy
 # interrupted_by COMMAND: a deploy at a terminal rolls back while another one is queued.
 interrupted_by() {
   local form
-  for form in plain marked; do
+  for form in plain unfinished; do
     install_deploy "$form"
     pty_start
     types "./deploy $form"
@@ -243,7 +243,7 @@ interrupted_by() {
   local form reader
   sed -i '/^trap/d' rollout.sh # as for a program that dies of the signal
   mkfifo "$T/pipe"
-  for form in plain marked; do
+  for form in plain unfinished; do
     install_deploy "$form"
     bg cat "$T/pipe" >/dev/null
     reader=$PID

@@ -18,7 +18,7 @@ project_setup() {
   unset XDG_CACHE_HOME XDG_CONFIG_HOME RUNNER_TRACKING_ID {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
   unset GITHUB_SERVER_URL GITHUB_ACTION_REPOSITORY
   cd "$T/project" || return 1
-  install_deploy marked
+  install_deploy unfinished
   for name in migrate deploy rollout rollback; do
     program "$name.sh" 'rlock --status deploy:prod >/dev/null; echo "${0##*/} $?" >>"$T/ran"'
   done
