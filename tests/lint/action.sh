@@ -20,11 +20,11 @@ cp -r action.yml .github "$work"
 ln -s "$PIPELINE_TOOLS/node_modules" "$work"
 for name in github-action github-jobs; do
   # actionlint checks the inputs of an action only if it has its files.
-  recipe "$name" | sed 's,OWNER/rlock@v2,./,' >"$work/.github/workflows/$name.yml"
+  recipe "$name" | sed 's,OWNER/rlock@v3,./,' >"$work/.github/workflows/$name.yml"
 done
 {
   recipe github-action | sed -n '1,/steps:/p'
-  recipe github-terraform | sed 's,^,      ,; s,OWNER/rlock@v2,./,'
+  recipe github-terraform | sed 's,^,      ,; s,OWNER/rlock@v3,./,'
 } >"$work/.github/workflows/terraform.yml"
 cd "$work"
 cat >eslint.config.mjs <<'END'

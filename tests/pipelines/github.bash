@@ -28,7 +28,7 @@ runs_under_act() {
   bg env -u RLOCK_URL ACT_DISABLE_VERSION_CHECK=1 XDG_CACHE_HOME="$T/cache-$1" act -W "$T/$1.yml" \
     -P ubuntu-latest=-self-hosted --no-cache-server --container-daemon-socket - \
     --cache-server-addr 127.0.0.1 --artifact-server-addr 127.0.0.1 \
-    --local-repository "OWNER/rlock@v2=$ACTION" -s "RLOCK_URL=$RLOCK_URL" >"$T/$1.log" 2>&1
+    --local-repository "OWNER/rlock@v3=$ACTION" -s "RLOCK_URL=$RLOCK_URL" >"$T/$1.log" 2>&1
 }
 
 # job NAME STEP...: the same for one job with these steps.
@@ -38,7 +38,7 @@ job() {
 }
 
 # lock [INPUTS]: prints the step that takes deploy:prod.
-lock() { echo "{id: lock, uses: OWNER/rlock@v2, with: {key: 'deploy:prod', url: '\${{ secrets.RLOCK_URL }}', ${1:-}}}"; }
+lock() { echo "{id: lock, uses: OWNER/rlock@v3, with: {key: 'deploy:prod', url: '\${{ secrets.RLOCK_URL }}', ${1:-}}}"; }
 
 # Steps: `work NAME` writes its process ID to $T/NAME and stays, `await NAME` waits for that file,
 # and `note NAME` writes the name to $T/ran.

@@ -115,7 +115,7 @@ class Job:
         inputs, cancelable = step.get("with", {}), "if" not in step
         if "run" in step:
             return self.execute(self.script(step["run"]), env, cancelable)[0]
-        if step["uses"] != "OWNER/rlock@v2":
+        if step["uses"] != "OWNER/rlock@v3":
             self.posts.append((self.script(inputs.get("post", ":")), env))
             return True
         action = yaml.safe_load(read(f"{self.action}/action.yml"))

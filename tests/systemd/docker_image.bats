@@ -7,7 +7,7 @@ load docker
 setup_file() {
   start_docker
   start_registry
-  guest docker pull localhost:5000/rlock:2
+  guest docker pull localhost:5000/rlock:3
 }
 
 readme_line() { readme_examples "$RLOCK_TESTS/../src/packaging/README.md" | tr '\0' '\n' | grep '^docker run ' | from_registry; }
@@ -45,7 +45,7 @@ image() {
 }
 
 @test "the image runs as user 65534, on a read-only root and without capabilities" {
-  try guest env "$URL" docker run --rm --read-only --cap-drop ALL -e RLOCK_URL localhost:5000/rlock:2 \
+  try guest env "$URL" docker run --rm --read-only --cap-drop ALL -e RLOCK_URL localhost:5000/rlock:3 \
     -k job -- /rlock --status job
   is "$status" 0
   said <(echo "$output") 'holder +65534@'

@@ -65,7 +65,7 @@ stop_deploy() {
 @test "podman pulls rlock's image, and runs it for --status" {
   start_registry
   guest rlock --acquire -k job -t 10m --note 'for podman'
-  try guest podman run -q --rm --tls-verify=false --network host localhost:5000/rlock:2 --status job
+  try guest podman run -q --rm --tls-verify=false --network host localhost:5000/rlock:3 --status job
   is "$status ${lines[0]}" '0 job: held, exclusive'
   [[ $output == *'for podman'* ]]
 }

@@ -47,7 +47,7 @@ script() { printf '#!/bin/sh\n%s\n' "$2" | put "$1" 755; }
 start_registry() {
   guest systemctl start docker-registry
   eventually guest skopeo copy -q --all --dest-tls-verify=false oci-archive:/rlock.oci \
-    docker://localhost:5000/rlock:2
+    docker://localhost:5000/rlock:3
 }
 from_registry() { sed 's,ghcr\.io/[^/]*/,localhost:5000/,'; }
 
