@@ -44,6 +44,9 @@ bool text_is_command_bracket(const char *text, size_t at);
  * or "##vso[" is written as \x5b.  If a line begins with "::" and a letter, even after spaces, the
  * first colon is written as \x3a.  Call this on whole lines, because wrapping or joining texts can
  * form a command.  out needs 2 * len bytes, and gets no NUL.  Returns the length of the result.
+ *
+ * Metrics and the command's own output do not pass through this function, so they can still
+ * contain a workflow command.
  */
 size_t text_escape_commands(char *out, const char *text, size_t len);
 
