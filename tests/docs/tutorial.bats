@@ -100,6 +100,10 @@ catch_up() {
   printf '%s\n' "LD_PRELOAD=$RLOCK_PROGS/sample_host" SAMPLE_HOST=web1 '@daily own-job' |
     tee "$T/installed" >"$T/original"
   printf '%s\n' "url = $RLOCK_URL" 'ttl = 1h' >"$T/rlock.conf"
+  # The reader's directory has the snapshot of another server.
+  r set lock:demo other
+  r save
+  cp "$REDIS_DIR/dump.rdb" "$T"
   connections=$(r info stats | tr -d '\r' | sed -n 's/^total_connections_received://p')
   touch "$T"/{a,b}.wanted
   cd "$T"
