@@ -28,7 +28,7 @@ def disturb_a_minority(servers, chance, ttl):
     for server in few:
         if server in killed:
             server.process.wait()
-            server.start_again()
+            server.start()
         else:
             server.process.send_signal(signal.SIGCONT)
     time.sleep(ttl)  # so that the holder gives them its lock again

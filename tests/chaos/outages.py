@@ -43,7 +43,7 @@ class Restart:
         self.server.process.wait()
 
     def end(self):
-        self.server.start_again()
+        self.server.start()
 
 
 class EmptyRestart(Restart):

@@ -32,9 +32,10 @@ import time
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE]
+sys.path[:0] = [HERE, os.path.join(HERE, "..", "progs")]
 from common import (RLOCK, Figures, Redis, cluster_options, end_all, in_parallel,  # noqa: E402
                     start, wait_for)
+from ports import Port  # noqa: E402
 
 WIDTH = 8
 MEMORY = 64 << 20       # bytes of address space
@@ -384,17 +385,12 @@ class Case:
             yield self.err[:500]
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as sock:
-        return sock.getsockname()[1]
-
-
 SPECIAL = {}        # MODE: where its server listens, if that is not a path
 
 
-def start_servers(folder):
+def start_servers(folder, reserved):
     """Three alone, one that is a cluster, and a sentinel for the first."""
-    ports = [free_port() for _ in range(3)]
+    ports = [port.number for port in reserved]
     listen = ["--bind", "127.0.0.1", "--port"]
     servers = [Redis(folder, "r0", *listen, str(ports[0])),
                Redis(folder, "r1"), Redis(folder, "r2")]
@@ -449,7 +445,8 @@ def main():
     folder, figures = tempfile.mkdtemp(prefix="rlock.", dir="/tmp"), Figures()
     counts = collections.Counter()
     try:
-        servers = start_servers(folder)
+        reserved = [Port() for _ in range(3)]
+        servers = start_servers(folder, reserved)
         plan = []
         for mode in MODES:
             good = Case(folder, servers, mode, len(plan), -1, None).run()

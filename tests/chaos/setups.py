@@ -13,6 +13,7 @@ import threading
 import time
 
 from common import SERVER, Connection, cluster_options, wait_for
+from ports import Port
 from proxy import Hub, Relay
 
 HOST = "127.0.0.1"
@@ -25,31 +26,25 @@ def ms_since(start):
 
 
 class Server:
-    """A server or a Sentinel, on a port below those that the kernel chooses."""
+    """A server or a Sentinel, on a port that stays reserved while it is down."""
 
     def __init__(self, place, name, settings="", *arguments):
         self.place, self.name, self.arguments = place, name, arguments
         os.mkdir(place.path(name))
-        for _ in range(30):
-            self.port = random.SystemRandom().randrange(10000, 20000)
-            with open(place.path(name + ".conf"), "w", encoding="ascii") as file:
-                file.write(f"port {self.port}\nbind {HOST}\ndir {place.path(name)}\n{settings}")
-            if self.start():
-                return
-        raise OSError(name + " does not start")
+        self.reservation = Port()
+        self.port = self.reservation.number
+        with open(place.path(name + ".conf"), "w", encoding="ascii") as file:
+            file.write(f"port {self.port}\nbind {HOST}\ndir {place.path(name)}\n{settings}")
+        self.start()
 
     def start(self):
-        """Returns False if the server has exited, as it does if its port is taken."""
         self.process = self.place.start(
             self.name, [SERVER, self.place.path(self.name + ".conf"), *self.arguments])
         ready = re.compile(rf"^{self.process.pid}:.*(Ready to accept|\+monitor)", re.MULTILINE)
         wait_for(lambda: self.process.poll() is not None or
                  ready.search(self.place.read(self.name + ".log")), self.name)
-        return self.process.poll() is None
-
-    def start_again(self):
-        if not self.start():
-            raise OSError(self.name + " does not start again")
+        if self.process.poll() is not None:
+            raise OSError(self.name + " does not start")
 
     def freeze(self, seconds):
         self.process.send_signal(signal.SIGSTOP)
@@ -189,7 +184,8 @@ class Proxy(Pair):
 
     def __init__(self, place):
         super().__init__(place)
-        self.relay = Relay(Hub(), (HOST, 0), (HOST, self.old.port))
+        self.reservation = Port()
+        self.relay = Relay(Hub(), (HOST, self.reservation.number), (HOST, self.old.port))
         self.url = f"redis://{HOST}:{self.relay.port}"
         self.watch_old_primary()
 
@@ -222,7 +218,7 @@ class Restart:
         self.server.process.wait()
         midway()
         time.sleep(max(0, began + random.uniform(0.5, 0.9) * RESTART_TTL / 3 - time.time()))
-        self.server.start_again()
+        self.server.start()
         note("the server was down for", ms_since(began))
 
     def finish(self, note):

@@ -14,7 +14,7 @@ ssh_start() {
   install "$RLOCK" "$T/home/rlock"
   printf '%s\n' 'PATH=$HOME:$PATH' "export T=$T RLOCK_URL=$RLOCK_URL RLOCK_CONFIG=/dev/null" >"$T/home/.bashrc"
 
-  port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
+  port=$(reserve_port)
   bg "${UNSHARE[@]}" -m sh -c 'mount --bind "$T/home" ~root &&
     exec /usr/sbin/dropbear -FEs -r "$T/host" -P "$T/pid" -p "127.0.0.1:$0"' "$port" 2>"$T/sshd.err"
   wait_line "$T/sshd.err" 'Not backgrounding'

@@ -70,7 +70,7 @@ _more_stamps() { (($(lines "$T/log") > $1)); }
 # says "ok"; proxy_count prints how many connections there have been.
 proxy_start() {
   local listen=$T/psock
-  [[ ${1:-} != --tcp ]] || listen=127.0.0.1:0
+  [[ ${1:-} != --tcp ]] || listen=127.0.0.1:$(reserve_port)
   PROXY_DIR=$T/proxy
   mkdir "$PROXY_DIR"
   bg python3 -I -S "$RLOCK_TESTS/progs/proxy.py" --listen "$listen" \

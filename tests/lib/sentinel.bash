@@ -5,37 +5,31 @@
 
 # node NAME ARGUMENTS...: a server on a port of its own; sets PORT.
 node() {
-  local name=$1 try
+  local name=$1
   shift
-  for ((try = 0; try < 20; try++)); do
-    PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
-    mkdir -p "$T/$name"
-    bg "$SERVER" --port "$PORT" --dir "$T/$name" --save '' \
-      --repl-diskless-sync-delay 0 "$@" >"$T/$name.out" 2>"$T/$name.err"
-    printf -v "PID_$name" %s "$PID"
-    wait_until 10 _up "$name" "$PID"
-    kill -0 "$PID" 2>/dev/null && return 0
-  done
-  return 1
+  PORT=$(reserve_port) || return 1
+  mkdir -p "$T/$name"
+  bg "$SERVER" --port "$PORT" --dir "$T/$name" --save '' \
+    --repl-diskless-sync-delay 0 "$@" >"$T/$name.out" 2>"$T/$name.err"
+  printf -v "PID_$name" %s "$PID"
+  wait_until 10 _up "$name" "$PID"
+  kill -0 "$PID"
 }
 
 _up() { ! kill -0 "$2" 2>/dev/null || grep -q 'Ready to accept\|Server initialized' "$T/$1.out"; }
 
 # sentinel NAME PRIMARY_PORT [LINES...]: sets PORT.
 sentinel() {
-  local name=$1 primary=$2 try
+  local name=$1 primary=$2
   shift 2
-  for ((try = 0; try < 20; try++)); do
-    PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
-    printf '%s\n' "port $PORT" "dir $T" "sentinel monitor prim 127.0.0.1 $primary 2" \
-      'sentinel down-after-milliseconds prim 400' \
-      'sentinel failover-timeout prim 2000' "$@" >"$T/$name.conf"
-    bg "$SERVER" "$T/$name.conf" --sentinel >"$T/$name.out" 2>"$T/$name.err"
-    printf -v "PID_$name" %s "$PID"
-    wait_until 10 _watches "$name" "$PID"
-    kill -0 "$PID" 2>/dev/null && return 0
-  done
-  return 1
+  PORT=$(reserve_port) || return 1
+  printf '%s\n' "port $PORT" "dir $T" "sentinel monitor prim 127.0.0.1 $primary 2" \
+    'sentinel down-after-milliseconds prim 400' \
+    'sentinel failover-timeout prim 2000' "$@" >"$T/$name.conf"
+  bg "$SERVER" "$T/$name.conf" --sentinel >"$T/$name.out" 2>"$T/$name.err"
+  printf -v "PID_$name" %s "$PID"
+  wait_until 10 _watches "$name" "$PID"
+  kill -0 "$PID"
 }
 
 _watches() { ! kill -0 "$2" 2>/dev/null || grep -q '+monitor' "$T/$1.out"; }

@@ -66,16 +66,14 @@ authorities() {
 # on a port of its own, ended with the test; sets TLS_PORT.  With SENTINEL_CONF, it
 # is a Sentinel with that file.
 tls_server() {
-  local name=$1 try
+  local name=$1
   shift
-  for ((try = 0; try < 20; try++)); do
-    TLS_PORT=$((10000 + (RANDOM << 4 ^ RANDOM) % 20000))
-    bg "$SERVER" ${SENTINEL_CONF:+"$SENTINEL_CONF" --sentinel} --port 0 --tls-port "$TLS_PORT" --save '' \
-      --tls-cert-file "$CERTS/$name.crt" --tls-key-file "$CERTS/$name.key" \
-      --tls-ca-cert-file "$CERTS/ca.crt" --tls-auth-clients no --dir "$T" "$@" \
-      >"$T/server$TLS_PORT.out" 2>"$T/server$TLS_PORT.err"
-    wait_until 10 _tls_up "$PID" && ! _wait_ended "$PID" && return 0
-  done
+  TLS_PORT=$(reserve_port) || return 1
+  bg "$SERVER" ${SENTINEL_CONF:+"$SENTINEL_CONF" --sentinel} --port 0 --tls-port "$TLS_PORT" --save '' \
+    --tls-cert-file "$CERTS/$name.crt" --tls-key-file "$CERTS/$name.key" \
+    --tls-ca-cert-file "$CERTS/ca.crt" --tls-auth-clients no --dir "$T" "$@" \
+    >"$T/server$TLS_PORT.out" 2>"$T/server$TLS_PORT.err"
+  wait_until 10 _tls_up "$PID" && ! _wait_ended "$PID" && return 0
   echo "no server with TLS: $(tail -3 "$T/server$TLS_PORT.out")"
   return 1
 }

@@ -132,11 +132,7 @@ bad_url() {
   # A relay on ::1, since the file's server is on 127.0.0.1.
   PROXY_DIR=$T/proxy
   mkdir "$PROXY_DIR"
-  # localhost tries 127.0.0.1 first, so keep other tests from listening on the same port there.
-  bg python3 -I -S -u -c 'import socket, time
-s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1]); time.sleep(300)' >"$T/port"
-  wait_file "$T/port"
-  port=$(<"$T/port")
+  port=$(reserve_port) # also on 127.0.0.1, which localhost tries first
   bg python3 -I -S "$RLOCK_TESTS/progs/proxy.py" --listen "[::1]:$port" \
     --to "$REDIS_SOCK" --dir "$PROXY_DIR" --owner $$
   wait_file "$PROXY_DIR/port"

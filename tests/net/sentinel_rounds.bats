@@ -38,7 +38,7 @@ imitate() {
   tell "$1" primary "${3:-$REDIS_PORT 0}"
   tell "$1" others ''
   tell "$1" delay 0
-  bg python3 -I -S "$RLOCK_TESTS/progs/sentinel.py" "$T/$1" ${2:+"$2"} >"$T/$1/log" 2>"$T/$1.err"
+  bg python3 -I -S "$RLOCK_TESTS/progs/sentinel.py" "$T/$1" "${2:-$(reserve_port)}" >"$T/$1/log" 2>"$T/$1.err"
   wait_line "$T/$1/log" '^[0-9]+$'
   read -r PORT <"$T/$1/log"
 }

@@ -13,7 +13,7 @@ start_sentinel() {
   echo "$REDIS_PORT 0" >"$T/sentinel/primary"
   echo >"$T/sentinel/others"
   echo 0 >"$T/sentinel/delay"
-  bg python3 -I -S "$RLOCK_TESTS/progs/sentinel.py" "$T/sentinel" >"$T/sentinel/log"
+  bg python3 -I -S "$RLOCK_TESTS/progs/sentinel.py" "$T/sentinel" "$(reserve_port)" >"$T/sentinel/log"
   wait_line "$T/sentinel/log" '^[0-9]+$'
   export RLOCK_URL
   RLOCK_URL=sentinel://127.0.0.1:$(head -1 "$T/sentinel/log")/prim

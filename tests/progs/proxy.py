@@ -4,8 +4,8 @@
 
     proxy.py --listen ADDRESS --to ADDRESS --dir DIR
 
-An ADDRESS is a socket's path, HOST:PORT or [HOST]:PORT; port 0 takes a free
-one.  DIR gets: ctl, a FIFO that takes one command a line; ack, a FIFO that
+An ADDRESS is a socket's path, HOST:PORT or [HOST]:PORT, with a port from
+ports.py.  DIR gets: ctl, a FIFO that takes one command a line; ack, a FIFO that
 gives one line for each ("ok", a number, or what was wrong); pid; and last of
 all `port`, which says that the proxy listens ("0" for a path).  tests/lib/net.bash
 has a wrapper for bats.  It ends when it gets TERM, when DIR is gone, or when the
@@ -186,8 +186,7 @@ class Relay:
         listener.listen(512)
         listener.setblocking(False)
         if not isinstance(self.address, str):
-            self.port = listener.getsockname()[1]
-            self.address = (self.address[0], self.port)
+            self.port = self.address[1]
         self.listener = listener
         self.hub.selector.register(listener, selectors.EVENT_READ,
                                    self._accept)

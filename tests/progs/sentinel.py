@@ -1,4 +1,4 @@
-"""sentinel.py DIR [PORT]: a Sentinel that says only what the files in DIR say.
+"""sentinel.py DIR PORT: a Sentinel that says only what the files in DIR say.
 
 primary  the primary's port, the epoch, and optionally the state of a failover
 others   a line for each other Sentinel: its port, and for how many ms it has not answered a ping.
@@ -53,7 +53,7 @@ async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
 
 
 async def main() -> None:
-    server = await asyncio.start_server(serve, "127.0.0.1", int(sys.argv[2]) if sys.argv[2:] else 0)
+    server = await asyncio.start_server(serve, "127.0.0.1", int(sys.argv[2]))
     print(server.sockets[0].getsockname()[1], flush=True)
     await server.serve_forever()
 
