@@ -193,6 +193,8 @@ launch_before_outage() { # OPTIONS
 
 @test "after rlock has exited, --on-lost pause pauses the step during an outage, but not a daemon" {
   launch_before_outage '-t 6 --on-lost pause'
+  # rlock pauses the step just before the lease expires, so the server has to keep the lock longer.
+  is "$(r pexpire "$L" 60000)" 1
   wait_stopped "$(<step.pid)"
   r acl setuser "$K" +@all >/dev/null
   not _wait_state "$(<daemon.pid)" T
