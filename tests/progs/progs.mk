@@ -14,7 +14,7 @@ $(B)/progs/ask: tests/progs/ask.c $(B)/flags
 	$(Q)$(filter-out $(SANITIZE),$(COMPILE)) $(LDFLAGS) -o $@ $< $(HIREDIS_LIBS)
 
 # Libraries to be preloaded.  They have no sanitizers, since rlock's command loads them, too.
-PRELOADED := clock_ahead count_fnmatch frozen_clock late_ack late_vfork no_memory \
+PRELOADED := bad_path clock_ahead count_fnmatch frozen_clock late_ack late_vfork no_memory \
 	sample_host stepped_clock timers utc_host
 $(PRELOADED:%=$(B)/progs/%): $(B)/progs/%: tests/progs/%.c $(B)/flags
 	@mkdir -p $(@D)
