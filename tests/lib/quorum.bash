@@ -4,6 +4,7 @@
 #   load ../lib/rlock; load ../lib/quorum
 #   setup_file()    { quorum_start 5; }
 #   teardown_file() { quorum_stop; }
+#   teardown()      { rlock_teardown; quorum_restore; }
 #
 # RLOCK_URL names all of them; they are numbered from 1.
 
@@ -26,6 +27,16 @@ quorum_stop() {
   for dir in $QUORUM; do
     REDIS_DIR=$dir REDIS_SOCK=$dir/sock redis_stop
   done
+}
+
+# quorum_restore: for the teardown of a file whose tests share the servers.  After a failure, it
+# restarts all of them, because the test may not have undone its changes to their settings.
+quorum_restore() {
+  if has_failed; then
+    each redis_restart
+  else
+    each redis_revive
+  fi
 }
 
 # on NUMBER FUNCTION...: one of redis.bash's, on that server.

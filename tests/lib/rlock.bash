@@ -19,6 +19,8 @@ source "${BASH_SOURCE[0]%/*}/timers.bash"
 
 rlock_setup() {
   trace_failures_only
+  # An earlier test may have failed while the file's server was down or frozen.
+  [[ ! -d ${REDIS_DIR:-} ]] || redis_revive
   K=k$BATS_TEST_NUMBER
   L=lock:$K
   Q="rlock:queue:{$L}"

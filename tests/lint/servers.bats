@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
-# The servers and proxies of lib keep their ports, so that tests do not disturb each other.
-# shellcheck disable=SC2153
+# The servers and proxies of lib keep their ports, and come back after a failure, so that tests do
+# not disturb each other.
+# shellcheck disable=SC2016,SC2153
 
 load ../lib/net
 load ../lib/cluster
@@ -84,4 +85,35 @@ kill_last() {
   wait_until "$WAIT_BOUND" _no_process
   kill_last
   wait_gone "$keeper"
+}
+
+# passes_after_failure SETUP_FILE TEARDOWN DAMAGE CHECK: in a file with these commands, the first test
+# fails after the damage, and the second one passes.
+passes_after_failure() {
+  {
+    printf "load $RLOCK_TESTS/lib/%s\n" rlock quorum cluster
+    printf '%s\n' "setup_file() { $1; }" 'setup() { rlock_setup; }' "teardown() { rlock_teardown; $2; }" \
+      'teardown_file() { [[ ! $CLUSTER ]] || cluster_stop; quorum_stop; redis_stop; }' \
+      '@test "first" {' "$3" 'touch "$T/../damaged"; false' '}' '@test "second" {' '[ -e "$T/../damaged" ]' "$4" '}'
+  } >"$T/shared.bats"
+  try env -i PATH="${PATH#"$BATS_LIBEXEC":}" RLOCK="$RLOCK" RLOCK_CONFIG=/dev/null RLOCK_PROGS="$RLOCK_PROGS" \
+    timeout 120 bats --tap "$T/shared.bats" 3>&-
+  is "$(grep -E '^(not )?ok' <<<"$output" | xargs)" 'not ok 1 first ok 2 second'
+}
+
+@test "a shared server is back after a test has failed while it was down or frozen" {
+  passes_after_failure redis_start : redis_down 'is "$(r ping)" PONG'
+  passes_after_failure redis_start : redis_freeze 'is "$(r ping)" PONG'
+}
+
+@test "a shared majority is back after a test has failed with servers down, frozen and reconfigured" {
+  passes_after_failure 'quorum_start 3' quorum_restore \
+    'on 1 redis_down; on 2 redis_freeze; on 3 r config set requirepass other' \
+    'is "$(each r ping | xargs)" "PONG PONG PONG"'
+}
+
+@test "a shared cluster is back after a test has failed with nodes dead, frozen and failed over" {
+  passes_after_failure 'redis_start; cluster_start' cluster_restore \
+    'cluster_down 1; is "$(n 4 cluster failover takeover)" OK; kill -STOP "$(<"$CLUSTER/2/pid")"' \
+    'is "$(owner 0)" 1; cluster_ready; is "$(n 2 ping)" PONG; rl -n true'
 }

@@ -27,6 +27,7 @@ teardown() {
   rlock_teardown
   cluster_down 7
   rm -rf "$CLUSTER/7"
+  cluster_restore
 }
 
 # first_names_itself [SERVER ARGUMENTS...]: server 7 answers CLUSTERDOWN, because it lacks one slot.

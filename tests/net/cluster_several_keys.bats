@@ -22,6 +22,7 @@ teardown() {
   signal_server CONT "$K_AT"
   signal_server CONT "$FAR_AT"
   rlock_teardown
+  cluster_restore
 }
 
 signal_server() { kill "-$1" "$(<"$CLUSTER/$2/pid")"; }

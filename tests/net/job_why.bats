@@ -14,7 +14,7 @@ teardown_file() {
   redis_stop
 }
 setup() { schedule_setup; }
-teardown() { rlock_teardown; }
+teardown() { rlock_teardown; cluster_restore; }
 
 @test "--overdue gives the reasons for jobs on all servers of a cluster" {
   is "$(for key in a b c d; do owner "$(slot "lock:$key")"; done | sort -u | wc -l)" 3

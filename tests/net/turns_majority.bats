@@ -9,11 +9,7 @@ load turns
 setup_file() { quorum_start 3; }
 teardown_file() { quorum_stop; }
 setup() { rlock_setup; }
-teardown() {
-  local i
-  rlock_teardown
-  for i in 1 2 3; do on "$i" _redis_up || on "$i" redis_up; done
-}
+teardown() { rlock_teardown; quorum_restore; }
 
 @test "nested runs and steps take turns on three servers" { all_take_turns; }
 

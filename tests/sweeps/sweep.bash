@@ -9,7 +9,7 @@ source "${BASH_SOURCE[0]%/*}/../lib/quorum.bash"
 setup_file() { quorum_start 3 && scripts_get; }
 teardown_file() { quorum_stop; }
 setup() { rlock_setup; }
-teardown() { rlock_teardown; }
+teardown() { rlock_teardown; quorum_restore; }
 
 # sweep [ARGUMENT]: runs the Python file that is named like the test file.  The title is the promise.
 sweep() {
