@@ -239,7 +239,12 @@ guard_on_signal(void *arg, struct loop_signal signal)
 }
 
 /* kill_at, in shared memory, is a deadline that the worker postpones with each renewal.  If it has
- * passed, stop the loop: guard_run then kills the worker and the command. */
+ * passed, stop the loop: guard_run then kills the worker and the command.
+ *
+ * The worker postpones kill_at even for a renewal that no Sentinel has confirmed.  After a failover,
+ * the new primary may lack that renewal, and only the worker can then move kill_at back
+ * (forget_unconfirmed_renewals in lock/lease.c).  If the worker hangs, the lease on the new primary
+ * can therefore expire before the front kills the command. */
 static void
 guard_check_kill_time(void *arg)
 {
