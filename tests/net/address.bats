@@ -64,7 +64,7 @@ bad_url() {
   bad_url "redis://$AT?timeouts=1" "unknown parameter 'timeouts'"
   bad_url "redis://$AT?db=1&auth=hunter2" "'auth' \(write password= instead"
   bad_url "redis://$AT?auth[pass]=hunter2" 'write password= instead'
-  bad_url "redis://$AT?author=ann" 'see SERVERS'
+  bad_url "redis://$AT?author=ann" 'see URL PARAMETERS'
   bad_url "redis://u:p?q@h" '%3F'
   bad_url "redis://$AT?ssl_cert_reqs=required" "'ssl_cert_reqs' needs TLS"
   bad_url "redis://::1:7001" bracket
