@@ -24,7 +24,8 @@ teardown() {
 # The rollout and the rollback begin as the manual says.  They log their start, wait for `allow`, and
 # log their end.  The kernel drops the lock on `busy` exactly when one ends, so an overlap shows.
 #
-# While the file `pause` has a pattern for rlock's arguments, that call waits before it starts.
+# While the file `pause` has a pattern for rlock's arguments, that call waits before it starts.  It
+# does not wait in the shell, because bash survives a SIGINT that comes just as its sleep ends.
 write_programs() {
   local body
   body=$(
@@ -44,10 +45,10 @@ END
 
   install /dev/stdin "$T/bin/rlock" <<'END'
 #!/bin/sh
-while [ -s "$T/pause" ] && case $* in $(cat "$T/pause")) ;; *) false ;; esac; do
-  echo >"$T/paused"
-  sleep 0.02
-done
+if [ -s "$T/pause" ] && case $* in $(cat "$T/pause")) ;; *) false ;; esac; then
+  exec perl -e 'open F, ">", "$ENV{T}/paused"; print F "\n"; close F;
+    select undef, undef, undef, 0.02 while -e "$ENV{T}/pause"; exec @ARGV' "$RLOCK" "$@"
+fi
 exec "$RLOCK" "$@"
 END
   : >"$T/log"
