@@ -9,6 +9,7 @@ import socket
 import time
 from typing import Callable, Dict, Iterable
 
+from ports import Port
 from proxy import Hub, Pair, Pipe, Relay
 
 QUIET_S = 0.008
@@ -40,7 +41,9 @@ class CountingRelay(Relay):
 class Relays:
     def __init__(self, hub: Hub, ports: Iterable[int]) -> None:
         self.hub = hub
-        self.relays = [CountingRelay(hub, ("127.0.0.1", 0), ("127.0.0.1", port)) for port in ports]
+        self.own_ports = {port: Port() for port in ports}
+        self.relays = [CountingRelay(hub, ("127.0.0.1", own.number), ("127.0.0.1", port))
+                       for port, own in self.own_ports.items()]
 
     @property
     def environment(self) -> Dict[str, str]:
