@@ -46,6 +46,16 @@ kill_last() {
   is "$(r_at "${PROXY_URL##*:}" ping)" PONG
 }
 
+@test "a relay of the benchmark listens on the port that it announces" {
+  try env PYTHONPATH="$RLOCK_TESTS/progs:$RLOCK_TESTS/bench" python3 -S -B -c 'if True:
+    import socket, sys, proxy, relays
+    counted = relays.Relays(proxy.Hub(), [int(sys.argv[1])])
+    client = socket.create_connection(("127.0.0.1", counted.environment["REDIRECT_" + sys.argv[1]]))
+    client.sendall(b"PING\r\n")
+    print(client.makefile().readline().strip())' "$REDIS_PORT"
+  is "$status $output" '0 +PONG'
+}
+
 @test "a server keeps its port while it is down" {
   redis_down
   is_reserved "$REDIS_PORT"
