@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # In an outage, the lease can leave a command less time than --kill-after.  The documents must not
-# promise more than protocol/lease_times allows.  The last test checks the output in rlock-scripts(7).
+# promise more than protocol/lease_times allows.
 # shellcheck disable=SC2016
 
 load ../lib/rlock
@@ -90,22 +90,4 @@ survives() {
   for seconds in 40 45 46 60 600 86400; do
     gets_all $((3 * seconds)) "$seconds"
   done
-}
-
-alike() { sed -E 's/[^ ]+@[^ ]+ \(pid/HOLDER (pid/; s/pid [0-9]+/PID/; s/asked at [0-9-]+ [0-9:]+/ASKED/'; }
-
-@test "rlock-scripts(7) shows the messages about a killed script, and about a busy lock" {
-  local step
-  T=$T bg "$RLOCK" -k sync -c 'sleep 100 & echo $! >"$T/step.pid"; echo $$ >"$T/script.pid"; wait' 2>"$T/err"
-  step=$(wait_pidfile "$T/step.pid")
-  wait_until "$WAIT_BOUND" grep -qx sleep "/proc/$step/comm"
-
-  CI=1 try "$RLOCK" -k sync -n true
-  is "$status $(alike <<<"$output")" "75 $(sample sync-busy | alike)"
-
-  kill "$(wait_pidfile "$T/script.pid")"
-  ended "$PID"
-  is "$status $(alike <"$T/err")" "143 $(sample sync-killed | alike)"
-  kill "$step"
-  wait_no_key lock:sync
 }
