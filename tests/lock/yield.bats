@@ -102,6 +102,13 @@ fails_anew() {
   starts_at_once on bad
 }
 
+@test "the record has only the last success, so a host yields again once another has succeeded" {
+  has_failed_on bad good
+  on bad --every 3h -n true
+  on good --every 4h true
+  goes_last
+}
+
 @test "a failure on another host ends the yields of the first" {
   has_failed_on bad good
   try on good --every 3h false
