@@ -30,6 +30,17 @@ story() { sed -nE 's/.*(#f2cc60">|>\$)//p'; }
   is "$(awk -f "$DEMO/svg.awk" <<<"$output" | story)" "$(story <"$DEMO/demo.svg")"
 }
 
+@test "the demo needs neither Python nor procps, which make deps does not install" {
+  local tool
+  mkdir "$T/path"
+  for tool in python3 pgrep pkill ps; do
+    printf '#!/bin/sh\necho %s >>"%s"\nexit 127\n' "$tool" "$T/used" | install /dev/stdin "$T/path/$tool"
+  done
+  : >"$T/used"
+  try env PATH="$T/path:$PATH" bash "$DEMO/demo.sh"
+  is "$status $(<"$T/used")" '0 '
+}
+
 @test "the demo fails if the lock lets both hosts in" {
   demo_with --shared
   is "$status ${lines[-1]}" '1 demo: host-b did not join the queue'
