@@ -273,14 +273,25 @@ struct suspension {
 };
 
 /* Is the command still suspended?  The user may have typed "fg" since the worker asked the front to
- * suspend itself, and the worker may not have noticed yet. */
+ * suspend itself, and the worker may not have noticed yet.  The command's first process is then
+ * running, or has already exited. */
 static bool
 command_is_suspended(const void *arg)
 {
 	const struct suspension *s = arg;
 
-	return s->front->memory->job_suspended &&
-	    (!process_table_is_available() || process_read(s->first).state != PROCESS_RUNNING);
+	if (!s->front->memory->job_suspended)
+		return false;
+	if (s->first == 0 || !process_table_is_available())
+		return true;
+
+	const struct process first = process_read(s->first);
+	if (first.state != PROCESS_ENDED)
+		return first.state != PROCESS_RUNNING;
+
+	/* It has exited, unless /proc only hides it, as it can for another user's process. */
+	bool is_zombie = first.parent != 0;
+	return !is_zombie && (kill(s->first, 0) == 0 || errno != ESRCH);
 }
 
 static void
