@@ -28,6 +28,9 @@ finds_nothing() { # SHELL
 @test "the search finds both kinds of mistake if every command is accepted" {
   search true dash 200
   [[ $output == *'hides step 1: '* ]]
-  [[ $output == *'fails a good run: '* ]]
   is "${output##*$'\n'}" '200 accepted'
+
+  # Only a dash without pipefail fails some of the commands, so use a shell that fails them all.
+  search true false 20
+  is "$(grep -c '^fails a good run: ' <<<"$output")" 20
 }
