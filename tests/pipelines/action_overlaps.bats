@@ -205,13 +205,15 @@ container_warnings() { is "$(grep -c '^::warning::.*its container, which may sti
 }
 
 # Like a provider, the plugin catches SIGINT, and dies of SIGTERM.  After a signal, Terraform gives it
-# so many seconds to finish its resource.  A second signal aborts that.
+# so many seconds to finish its resource.  A second signal aborts that.  The plugin calls _exit,
+# because Perl's own exit removes the handlers first, so that a late SIGINT would kill it.
 install_terraform() {
   cat >"$T/terraform.pl" <<'END'
+use POSIX '_exit';
 open BUSY, ">>", "$ENV{T}/busy"; flock BUSY, 1;
 $SIG{INT} = sub { $signals++ };
 $plugin = open PLUGIN, "|-";
-if (!$plugin) { 1 until <STDIN> || time > $^T + 90; sleep $ARGV[0]; exit }
+if (!$plugin) { 1 until <STDIN> || time > $^T + 90; sleep $ARGV[0]; _exit 0 }
 $SIG{TERM} = $SIG{INT};
 open READY, ">", "$ENV{T}/apply"; print READY "$$\n"; close READY;
 until ($signals || time > $^T + 90) { sleep 1 }
