@@ -290,8 +290,7 @@ command_is_suspended(const void *arg)
 		return first.state != PROCESS_RUNNING;
 
 	/* It has exited, unless /proc only hides it, as it can for another user's process. */
-	bool is_zombie = first.parent != 0;
-	return !is_zombie && (kill(s->first, 0) == 0 || errno != ESRCH);
+	return !first.is_zombie && (kill(s->first, 0) == 0 || errno != ESRCH);
 }
 
 static void
