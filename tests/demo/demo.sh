@@ -117,9 +117,9 @@ if ! type -P redis-server >/dev/null && ! type -P valkey-server >/dev/null; then
   ln -s "$server" bin/redis-server
 fi
 # A reservation takes Python, which `make deps` does not install.  The tests reserve no port this high.
-# shellcheck disable=SC2317 # redis_start calls it
-reserve_port() { echo $((27000 + RANDOM % 5000)); }
-redis_start --tcp 2>/dev/null || redis_start --tcp || exit 69
+# Another program may use the port, so there is a second try.
+start_server() { redis_start --tcp=$((27000 + RANDOM % 5000)); }
+start_server 2>/dev/null || start_server || exit 69
 export RLOCK_URL=redis://127.0.0.1:$REDIS_PORT
 cat >report.sh <<'END'
 #!/bin/bash
