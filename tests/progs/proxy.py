@@ -152,6 +152,8 @@ class Relay:
     """One listener, one server behind it, one mode."""
 
     def __init__(self, hub, listen, to):
+        if not isinstance(listen, str) and listen[1] == 0:
+            raise ValueError("a relay needs a reserved port, which it keeps while it is down")
         self.hub, self.address, self.to = hub, listen, to
         self.mode, self.delay, self.armed = "pass", 0.0, None
         self.count, self.lost = 0, threading.Event()
