@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The cases of alerts.yml, in the system's Prometheus.  They take minutes of processor time, so each
 # version of Prometheus has a file, and thus a time limit, of its own.
+# bats file_tags=long
 
 load ../lib/rlock
 load ../lib/promtool

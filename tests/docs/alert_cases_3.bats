@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The cases of alerts.yml, in Prometheus 3.  See alert_cases.bats.
+# bats file_tags=long
 
 load ../lib/rlock
 load ../lib/promtool

@@ -130,6 +130,13 @@ END
   [[ "$status $output" == '1 '*$'not ok 2 it hangs\n# no result: the file was stopped after 3 s'* ]]
 }
 
+@test "a file with the tag long has four times the time limit" {
+  printf '%s\n' '# bats file_tags=long' 'echo 1..1; exec sleep 60' '@test "it hangs" {' >tests/lock/good.bats
+  run env PATH="$T/bin:$PATH" RLOCK_BUILD="$T" RLOCK_FILE_TIMEOUT=1 \
+    bash "$RLOCK_TESTS/lib/run-tests.sh" "$T/tap" lock
+  [[ "$status $output" == '1 '*$'not ok 1 it hangs\n# no result: the file was stopped after 4 s'* ]]
+}
+
 # built_for PARTS: prints the programs that `make check T=PARTS` would build, on one line.
 built_for() {
   make -n -C "$RLOCK_TESTS/.." B="$T/build" check T="$1" | grep -oE -e "-o $T/build/[^ ]*" |
