@@ -47,7 +47,7 @@ start_sentinel() {
   local port
   deploy || return 1
   for port in "${SENTINELS[@]}"; do
-    at "$port" sentinel set prim down-after-milliseconds "$failover_ms" >/dev/null
+    r_at "$port" sentinel set prim down-after-milliseconds "$failover_ms" >/dev/null
   done
   target Sentinel "$URL" "$PRIMARY" "${REPLICAS[@]}"
 }
@@ -56,7 +56,7 @@ start_cluster() {
   local i ports=()
   cluster_start --bind 127.0.0.1 || return 1
   for i in {1..6}; do
-    n "$i" config set cluster-node-timeout "$failover_ms" >/dev/null
+    r_node "$i" config set cluster-node-timeout "$failover_ms" >/dev/null
     ports+=("$(port "$i")")
   done
   target cluster "$RLOCK_URL" "${ports[@]}"

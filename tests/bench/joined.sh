@@ -41,11 +41,11 @@ under_token() {
 }
 
 # Each run has a link, or waits.
-has_arrived() { (($(on 1 r zcount 'rlock:steps:{lock:k}' 0 +inf) >= $1)); }
+has_arrived() { (($(with_server 1 r zcount 'rlock:steps:{lock:k}' 0 +inf) >= $1)); }
 
 # Prints the first server's microseconds of processor time, and its number of scripts.
 read_server() {
-  on 1 r info all | awk -F '[:=,]' '/^used_cpu_(sys|user):/ { us += $2 * 1e6 }
+  with_server 1 r info all | awk -F '[:=,]' '/^used_cpu_(sys|user):/ { us += $2 * 1e6 }
     /^cmdstat_eval(sha)?:/ { n += $3 } END { printf "%.0f %d\n", us, n }'
 }
 

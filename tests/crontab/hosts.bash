@@ -47,8 +47,8 @@ ENTER='
   cd /run/shared
   exec env -i PATH=/usr/local/bin:/usr/bin:/bin HOME=/run/shared LC_ALL=C.UTF-8 "$@"'
 
-# on HOST COMMAND...: as root, in /run/shared.
-on() { "${UNSHARE[@]}" -m sh -ec "$ENTER" "$T/$1" "${@:2}"; }
+# run_on HOST COMMAND...: as root, in /run/shared.
+run_on() { "${UNSHARE[@]}" -m sh -ec "$ENTER" "$T/$1" "${@:2}"; }
 
 have_ended() { (($(lines "$T/shared/ended") >= $1)); }
 

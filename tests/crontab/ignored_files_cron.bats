@@ -45,7 +45,7 @@ add() {
 
   r flushall
   for name in *; do
-    try to_files on a rlock --register "/etc/cron.d/$name"
+    try to_files run_on a rlock --register "/etc/cron.d/$name"
     said "$T/out" "^$name: due at "
     if [[ " ${good[*]} " == *" $name "* ]]; then
       is "$name $status $(<"$T/err")" "$name 0 "

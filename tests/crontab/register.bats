@@ -480,7 +480,7 @@ END
   register
   is "$status ${#lines[@]} ${lines[0]}" "0 100 job1: $(due "$DAILY")"
   is "$("$RLOCK" --list --json | jq -r .job_state | uniq -c | xargs)" '100 new'
-  for node in 1 2 3; do between 1 "$(n $node dbsize)" 300; done
+  for node in 1 2 3; do between 1 "$(r_node $node dbsize)" 300; done
   register
   is "$status $output" '0 '
 }

@@ -51,7 +51,7 @@ write_crontab() { # NAME [USER]
   echo 'LANG="C.UTF-8"' >"$T/a/etc/default/locale"
 
   for user in root ann bob; do
-    write_crontab "$user.own" | on a sh -c "rlock -q --crontab - | crontab -u $user -"
+    write_crontab "$user.own" | run_on a sh -c "rlock -q --crontab - | crontab -u $user -"
     write_crontab "$user.system" $user | "$RLOCK" -q --crontab - >"$T/a/etc/cron.d/$user"
   done
   cron_starts '2024-03-04 01:59' 36
@@ -60,7 +60,7 @@ write_crontab() { # NAME [USER]
   r flushall
 
   for user in root ann bob; do
-    on a setpriv --reuid $user --regid "$(on a id -g $user)" --init-groups env CALLER=1 \
+    run_on a setpriv --reuid $user --regid "$(run_on a id -g $user)" --init-groups env CALLER=1 \
       sh -ec 'umask 077; for job; do rlock --run-now $job; done' sh \
       $user.{own,system}.{sh,bash}.{plain,test,hand}
   done

@@ -39,8 +39,8 @@ quorum_restore() {
   fi
 }
 
-# on NUMBER FUNCTION...: one of redis.bash's, on that server.
-on() {
+# with_server NUMBER FUNCTION...: one of redis.bash's, on that server.
+with_server() {
   local dirs
   read -ra dirs <<<"$QUORUM"
   local REDIS_DIR=${dirs[$1 - 1]}
@@ -60,7 +60,7 @@ url() {
 # each FUNCTION...: on every server.
 each() {
   local i=0 dir
-  for dir in $QUORUM; do on $((++i)) "$@" || return 1; done
+  for dir in $QUORUM; do with_server $((++i)) "$@" || return 1; done
 }
 
 # holders [KEY]: how many servers have the key.

@@ -34,8 +34,6 @@ sentinel() {
 
 _watches() { ! kill -0 "$2" 2>/dev/null || grep -q '+monitor' "$T/$1.out"; }
 
-at() { r_at "$@"; }
-
 # The whole set; sets PRIMARY and REPLICAS (ports), SENTINELS, URL.
 deploy() {
   local i
@@ -56,30 +54,30 @@ deploy() {
 
 # A replica that is online gets no writes before its first report, which can take a second.
 _replicas() {
-  [[ $(printf '%s\n' 'set ready 1' 'del ready' "wait $1 100" | at "$PRIMARY" | tail -1) == "$1" ]] &&
-    [[ $(at "$PRIMARY" info replication | grep -c 'state=online') == "$1" ]]
+  [[ $(printf '%s\n' 'set ready 1' 'del ready' "wait $1 100" | r_at "$PRIMARY" | tail -1) == "$1" ]] &&
+    [[ $(r_at "$PRIMARY" info replication | grep -c 'state=online') == "$1" ]]
 }
 
 _know_all() {
   local s
   for s in "${SENTINELS[@]}"; do
-    [[ $(at "$s" sentinel replicas prim | grep -c '^runid$') == 2 &&
-      $(at "$s" sentinel sentinels prim | grep -c '^runid$') == 2 ]] || return 1
+    [[ $(r_at "$s" sentinel replicas prim | grep -c '^runid$') == 2 &&
+      $(r_at "$s" sentinel sentinels prim | grep -c '^runid$') == 2 ]] || return 1
   done
 }
 
 # renews_at PORT: the holder renews its lock on this server, and so undoes a longer expiry.
 renews_at() {
-  is "$(at "$1" pexpire "$L" 3600000)" 1
+  is "$(r_at "$1" pexpire "$L" 3600000)" 1
   wait_until 30 _has_own_expiry "$1"
 }
-_has_own_expiry() { between 1 "$(at "$1" pttl "$L")" 30000 2>/dev/null; }
+_has_own_expiry() { between 1 "$(r_at "$1" pttl "$L")" 30000 2>/dev/null; }
 
-_waits() { [[ $(at "$1" zcard "$Q") == 1 ]]; }
+_waits() { [[ $(r_at "$1" zcard "$Q") == 1 ]]; }
 
 _moved() { # a replica has become the primary
   for NEW in "${REPLICAS[@]}"; do
-    [[ $(at "$NEW" role | head -1) == master ]] && return 0
+    [[ $(r_at "$NEW" role | head -1) == master ]] && return 0
   done
   return 1
 }
@@ -90,4 +88,4 @@ fail_over() {
   wait_until 20 _fails_over
   wait_until 20 _moved
 }
-_fails_over() { [[ $(at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }
+_fails_over() { [[ $(r_at "${SENTINELS[2]}" sentinel failover prim) == OK ]]; }

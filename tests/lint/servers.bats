@@ -118,12 +118,12 @@ passes_after_failure() {
 
 @test "a shared majority is back after a test has failed with servers down, frozen and reconfigured" {
   passes_after_failure 'quorum_start 3' quorum_restore \
-    'on 1 redis_down; on 2 redis_freeze; on 3 r config set requirepass other' \
+    'with_server 1 redis_down; with_server 2 redis_freeze; with_server 3 r config set requirepass other' \
     'is "$(each r ping | xargs)" "PONG PONG PONG"'
 }
 
 @test "a shared cluster is back after a test has failed with nodes dead, frozen and failed over" {
   passes_after_failure 'redis_start; cluster_start' cluster_restore \
-    'cluster_down 1; is "$(n 4 cluster failover takeover)" OK; kill -STOP "$(<"$CLUSTER/2/pid")"' \
-    'is "$(owner 0)" 1; cluster_ready; is "$(n 2 ping)" PONG; rl -n true'
+    'cluster_down 1; is "$(r_node 4 cluster failover takeover)" OK; kill -STOP "$(<"$CLUSTER/2/pid")"' \
+    'is "$(owner 0)" 1; cluster_ready; is "$(r_node 2 ping)" PONG; rl -n true'
 }

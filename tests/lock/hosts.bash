@@ -2,8 +2,8 @@
 # shellcheck disable=SC2034 # the tests read what is set here
 # hosts.bash: hosts with names of their own, which start jobs.
 
-# on HOST ARGUMENTS...: calls rlock there, or the program in PROGRAM.
-on() {
+# rlock_on HOST ARGUMENTS...: calls rlock there, or the program in PROGRAM.
+rlock_on() {
   SAMPLE_HOST=$1 LD_PRELOAD="${LD_PRELOAD:-} $RLOCK_PROGS/sample_host" \
     ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 "${PROGRAM:-$RLOCK}" "${@:2}"
 }
@@ -14,7 +14,7 @@ start() {
   local host more
   read -ra more <<<"${MORE:-}"
   for host in "${@:3}"; do
-    on "$host" -q -k "$1" "${more[@]}" --every "${WHEN:-0 2 * * *}" -c "$2"
+    rlock_on "$host" -q -k "$1" "${more[@]}" --every "${WHEN:-0 2 * * *}" -c "$2"
   done
 }
 

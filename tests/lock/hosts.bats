@@ -147,7 +147,7 @@ shown() { "$RLOCK" --status "$1" | sed -nE '/^  (forgot|hosts) /,$ { s/(..:..):.
   try start job false closed
   is "$status" 75
   MORE=--force start job true forced
-  on outer -k job "$RLOCK" -q -k job --every '0 2 * * *' true
+  rlock_on outer -k job "$RLOCK" -q -k job --every '0 2 * * *' true
   "$RLOCK" --pause job
   try start job false paused
   is "$status $(hosts_of job)" '75 closed paused web1'

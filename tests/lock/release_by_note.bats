@@ -153,12 +153,12 @@ _has_evals() { (($(evals) > $1)); }
 
 @test "with several servers, a majority is enough, and a job keeps its lock" {
   quorum_start 3
-  on 3 redis_down
+  with_server 3 redis_down
   pause
-  is "$(on 1 r exists "$L") $(on 2 r exists "$L")" '1 1'
+  is "$(with_server 1 r exists "$L") $(with_server 2 r exists "$L")" '1 1'
   resume
-  is "$status $(on 1 r exists "$L") $(on 2 r exists "$L")" '0 0 0'
-  on 3 redis_up
+  is "$status $(with_server 1 r exists "$L") $(with_server 2 r exists "$L")" '0 0 0'
+  with_server 3 redis_up
   hold_as job --note paused
   resume
   is "$status" 1

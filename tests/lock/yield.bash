@@ -17,8 +17,8 @@ as_host() {
     ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0")
 }
 
-# on HOST OPTIONS...: PROGRAM, or else this rlock, on the lock K.
-on() {
+# rl_on HOST OPTIONS...: PROGRAM, or else this rlock, on the lock K.
+rl_on() {
   as_host "$1"
   "${ON_HOST[@]}" "${PROGRAM:-$RLOCK}" -k "$K" "${@:2}"
 }
@@ -27,10 +27,10 @@ on() {
 # used up.  That was under another schedule, so the next run is due.
 has_failed_on() {
   local host
-  try on "$1" --every 2h --history 9 false
+  try rl_on "$1" --every 2h --history 9 false
   is "$status" 1
   for host in "${@:2}"; do
-    try on "$host" --every 2h --history 9 false
+    try rl_on "$host" --every 2h --history 9 false
     is "$status" 75
   done
 }
@@ -73,7 +73,7 @@ ran_on() { is "$(paste -sd ' ' "$T/ran")" "$1"; }
 # goes_last: the host good starts the job during a yield, and the host bad then skips it.
 goes_last() {
   yields
-  on good "${JOB[@]}" -c "$WORK"
+  rl_on good "${JOB[@]}" -c "$WORK"
   yield_ends 0
   ran_on good
   said "$T/err" "^rlock: $K: skipped"

@@ -30,8 +30,8 @@ fails_anew() {
 
 @test "a broken host that is always first costs a daily job one period, and no more" {
   JOB=(--every "$DAILY" --history 9 -w 1h)
-  try on bad "${JOB[@]}" false
-  try on good "${JOB[@]}" -c "$WORK"
+  try rl_on bad "${JOB[@]}" false
+  try rl_on good "${JOB[@]}" -c "$WORK"
   is "$status" 75
 
   for _ in 1 2; do
@@ -45,7 +45,7 @@ fails_anew() {
 
 @test "a yield lasts a twentieth of the period, after which the host runs the job without a word" {
   has_failed_on bad good
-  takes 1000 1100 try on bad --every 20s -c "$WORK"
+  takes 1000 1100 try rl_on bad --every 20s -c "$WORK"
   is "$status $output" '0 '
   ran_on bad
 }
@@ -61,7 +61,7 @@ fails_anew() {
 
 @test "a yield leaves half of a short --grace, so that the job does not become overdue" {
   has_failed_on bad good
-  takes 1000 1100 try on bad --every "$DAILY" --grace 2s -w 1h -c "$WORK"
+  takes 1000 1100 try rl_on bad --every "$DAILY" --grace 2s -w 1h -c "$WORK"
   is "$status" 0
   ran_on bad
 }
@@ -82,50 +82,50 @@ fails_anew() {
   local before
   has_failed_on bad good
   before=$(evals)
-  on bad --every 20s -c "$WORK"
+  rl_on bad --every 20s -c "$WORK"
   between 3 $(($(evals) - before)) 8
 
   fails_anew
   before=$(evals)
-  starts_at_once on good
+  starts_at_once rl_on good
   is $(($(evals) - before)) 2
 }
 
 @test "a job's only host does not yield" {
   has_failed_on bad
-  starts_at_once on bad
+  starts_at_once rl_on bad
 }
 
 @test "a success on the host ends its yields" {
   has_failed_on bad good
-  on bad --every 3h -n true
-  starts_at_once on bad
+  rl_on bad --every 3h -n true
+  starts_at_once rl_on bad
 }
 
 @test "the record has only the last success, so a host yields again once another has succeeded" {
   has_failed_on bad good
-  on bad --every 3h -n true
-  on good --every 4h true
+  rl_on bad --every 3h -n true
+  rl_on good --every 4h true
   goes_last
 }
 
 @test "a failure on another host ends the yields of the first" {
   has_failed_on bad good
-  try on good --every 3h false
-  starts_at_once on bad
+  try rl_on good --every 3h false
+  starts_at_once rl_on bad
 }
 
 @test "a host yields after a failure even if it has succeeded before" {
-  on bad --every 3h true
+  rl_on bad --every 3h true
   has_failed_on bad good
   goes_last
 }
 
 @test "only a period's first attempt is left to the others" {
   JOB+=(--attempts 2)
-  on good --every 2h true
-  try on bad "${JOB[@]}" false
-  starts_at_once on bad
+  rl_on good --every 2h true
+  try rl_on bad "${JOB[@]}" false
+  starts_at_once rl_on bad
 }
 
 @test "a yielding host waits for the host that went first, and retries after its failure" {
@@ -143,7 +143,7 @@ fails_anew() {
 @test "a yielding host finds the only attempt used up if the host that went first fails" {
   has_failed_on bad good
   yields
-  try on good "${JOB[@]}" false
+  try rl_on good "${JOB[@]}" false
   yield_ends 75
   said "$T/err" 'not started: 1 attempt .* ended on good with status 1'
   ran_on ''
@@ -176,7 +176,7 @@ fails_anew() {
   for options in --force '--force -w 1h' -n '-w 29' '-r 5' '-w 1h --on-unreachable run' '-w 1h --on-unreachable skip'; do
     fails_anew
     # shellcheck disable=SC2086 # several words
-    starts_at_once on bad $options
+    starts_at_once rl_on bad $options
   done
 
   fails_anew
@@ -214,9 +214,9 @@ fails_anew() {
 
 @test "a run does not yield if that would keep another lock taken" {
   has_failed_on bad good
-  starts_at_once on bad -k "a$K"
+  starts_at_once rl_on bad -k "a$K"
   fails_anew
-  starts_at_once on bad -k "z$K"
+  starts_at_once rl_on bad -k "z$K"
 
   fails_anew
   as_host bad
@@ -224,7 +224,7 @@ fails_anew() {
 
   # The outer run is on another host, as with ssh.
   fails_anew
-  RLOCK_TOKENS=$("$RLOCK" --acquire -t 1m "remote$K") starts_at_once on bad
+  RLOCK_TOKENS=$("$RLOCK" --acquire -t 1m "remote$K") starts_at_once rl_on bad
 }
 
 @test "it finds that other lock even without a token: in a section, or after env -u" {
@@ -257,12 +257,12 @@ fails_anew() {
   ended "$PID"
   is "$status" 143
   is "$(outcomes)" ran
-  on good "${JOB[@]}" -c "$WORK"
+  rl_on good "${JOB[@]}" -c "$WORK"
   ran_on good
 }
 
 @test "a job starts without a yield if the record of its hosts is not usable" {
   has_failed_on bad good
   r set "rlock:hosts:{$L}" other
-  starts_at_once on bad
+  starts_at_once rl_on bad
 }

@@ -33,7 +33,7 @@ teardown() {
 # first_names_itself [SERVER ARGUMENTS...]: server 7 answers CLUSTERDOWN, because it lacks one slot.
 first_names_itself() {
   _cluster_node 7 "$@"
-  is "$(n 7 cluster addslotsrange 1 16383)" OK
+  is "$(r_node 7 cluster addslotsrange 1 16383)" OK
   FIRST=cluster://127.0.0.1:$(port 7)
   URL=$FIRST,127.0.0.1:$(port 1)
 }
@@ -53,13 +53,13 @@ s = socket.create_server(("127.0.0.1", 0)); print(s.getsockname()[1]); time.slee
 # total FIELD SERVERS...: the sum of this counter of INFO.
 total() {
   local i
-  for i in "${@:2}"; do n "$i" info all; done |
+  for i in "${@:2}"; do r_node "$i" info all; done |
     awk -F '[:=,]' -v field="$1" '$1 == field { sum += NF > 2 ? $3 : $2 } END { print sum + 0 }'
 }
 
 reset_counters() {
   local i
-  for i in {1..6}; do is "$(n "$i" config resetstat) $(n "$i" acl log reset)" 'OK OK'; done
+  for i in {1..6}; do is "$(r_node "$i" config resetstat) $(r_node "$i" acl log reset)" 'OK OK'; done
 }
 
 runs_find_the_primary() {
@@ -96,7 +96,7 @@ runs_find_the_primary() {
   is "$status" 3
 
   rl -u "$URL" --release --token "$token"
-  is "$(c exists "$L")" 0
+  is "$(r_cluster exists "$L")" 0
 }
 
 @test "--break notifies the holder, although the first host names itself as the primary" {
@@ -110,15 +110,15 @@ runs_find_the_primary() {
 
 @test "a holder whose connection breaks gets past an outdated host" {
   first_names_closed_port
-  n 7 acl setuser default -cluster
+  r_node 7 acl setuser default -cluster
   hold_as a -u "$URL" -t 1h -v --log json
-  n 7 acl setuser default +cluster
+  r_node 7 acl setuser default +cluster
 
-  n "$PRIMARY" client kill type normal
+  r_node "$PRIMARY" client kill type normal
   wait_line "$T/a.err" '"renewed"'
   finish a 3
   ended "$PID"
-  is "$status $(c exists "$L")" '3 0'
+  is "$status $(r_cluster exists "$L")" '3 0'
 }
 
 @test "a job that is done is skipped while its other lock is busy, despite an outdated host" {
@@ -132,14 +132,14 @@ runs_find_the_primary() {
 
 @test "a run whose first lock has used up -w gets past an outdated host for its second lock" {
   first_names_itself
-  n 7 acl setuser default -cluster
+  r_node 7 acl setuser default -cluster
   kill -STOP "$REPLICA_PID"
   clock_ahead 0
   bg "${WITH_CLOCK[@]}" "$RLOCK" -u "$URL" -k "$K" -k "$K.second" -v -w 20 -t 1d --replicas 1 \
     --command-timeout 1h -c 'exit 3' 2>"$T/err"
   wait_line "$T/err" acquired
 
-  n 7 acl setuser default +cluster
+  r_node 7 acl setuser default +cluster
   clock_ahead 30
   kill -CONT "$REPLICA_PID"
   ended "$PID"
@@ -168,7 +168,7 @@ runs_find_the_primary() {
   bg rl -u "$URL" -v -w 1m --connect-timeout 1 -c 'exit 3' 2>"$T/err"
   wait_line "$T/err" 'trying again'
 
-  n 7 config set cluster-announce-port "$(port "$PRIMARY")"
+  r_node 7 config set cluster-announce-port "$(port "$PRIMARY")"
   ended "$PID" 30
   is "$status" 3
 }
@@ -176,7 +176,7 @@ runs_find_the_primary() {
 @test "a holder that reconnects begins with the URL, because other addresses may be out of date" {
   reset_counters
   hold_as a -u "cluster://127.0.0.1:$(port 1)" -t 1h -v --log json
-  n "$PRIMARY" client kill type normal
+  r_node "$PRIMARY" client kill type normal
   wait_line "$T/a.err" '"renewed"'
   is "$(total 'cmdstat_cluster|slots' 1) $(total 'cmdstat_cluster|slots' {2..6})" '2 0'
 }
@@ -184,14 +184,14 @@ runs_find_the_primary() {
 # The number of commands on the primaries, except for those of the replicas and of this test.
 count_commands() {
   local i
-  for i in 1 2 3; do n "$i" info commandstats; done |
+  for i in 1 2 3; do r_node "$i" info commandstats; done |
     awk -F '[=,]' '!/^cmdstat_(replconf|info|config|acl)/ { sum += $2 } END { print sum }'
 }
 
 @test "on a healthy cluster, a search costs one connection and three commands, and causes no error" {
   local i wait direct
   K=team:$K
-  for i in {1..6}; do n "$i" acl setuser team on '>pw' '~lock:team:*' '~rlock:*' '&*' +@all; done
+  for i in {1..6}; do r_node "$i" acl setuser team on '>pw' '~lock:team:*' '~rlock:*' '&*' +@all; done
   PRIMARY=$(owner "$(slot "lock:$K")")
 
   for wait in -n -w10; do
@@ -205,7 +205,7 @@ count_commands() {
     is "$(total total_connections_received {1..6})" $((3 * 2 + 6 * 2))
     is "$(count_commands)" $((3 * (direct + 3))) # AUTH, CLIENT SETNAME and CLUSTER SLOTS
     is "$(total total_error_replies {1..6})" 0
-    for i in {1..6}; do is "$(n "$i" acl log)" ''; done
+    for i in {1..6}; do is "$(r_node "$i" acl log)" ''; done
   done
 }
 
@@ -221,7 +221,7 @@ count_commands() {
 @test "a job that first asks for the permission to use digests finds the primary, too" {
   local i url
   first_names_closed_port
-  for i in {1..7}; do is "$(n "$i" acl setuser jobs on '>pw' '~*' '&*' +@all)" OK; done
+  for i in {1..7}; do is "$(r_node "$i" acl setuser jobs on '>pw' '~*' '&*' +@all)" OK; done
   for url in "$URL" "redis://127.0.0.1:$(port $((PRIMARY % 3 + 1)))"; do
     try rl -u "${url/:\/\//://jobs:pw@}" -n --every 1d --force -c 'exit 3'
     is "$status" 3

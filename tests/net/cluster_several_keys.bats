@@ -57,7 +57,7 @@ outlasts_stall() {
   signal_server STOP "$FAR_AT"
   try rl -k "$FAR" true
   is "$status" 69
-  is "$(n "$K_AT" exists "$L")" 0
+  is "$(r_node "$K_AT" exists "$L")" 0
 }
 
 @test "a job whose lock another run has taken is not a success, even if its other release hangs" {
@@ -65,7 +65,7 @@ outlasts_stall() {
     '"$0" -p "$1" set "$2" other px 60000 && kill -STOP "$3"' \
     "$REDIS_CLI" "$(port "$K_AT")" "$L" "$(<"$CLUSTER/$FAR_AT/pid")"
   is "$status" 76
-  is "$(n "$K_AT" exists "rlock:done:{$L}")" 0
+  is "$(r_node "$K_AT" exists "rlock:done:{$L}")" 0
 }
 
 # stalls_in_check SECONDS: the run has both locks, and waits that long for the renewal of the first.
@@ -106,16 +106,16 @@ stalls_in_check() {
   ended "$PID"
   is "$status" 143
   ran 0
-  is "$(n "$K_AT" exists "$L")" 0
+  is "$(r_node "$K_AT" exists "$L")" 0
 }
 
 # This test comes last, because the server accepts no client afterwards.
 @test "without -w, a run gives up its first lock if the second lock's server is full" {
   waits_for "$K"
-  n "$FAR_AT" config set maxclients 1
+  r_node "$FAR_AT" config set maxclients 1
   let_go
   ended "$PID"
   is "$status" 69
   said "$T/err" 'raise maxclients'
-  is "$(n "$K_AT" exists "$L")" 0
+  is "$(r_node "$K_AT" exists "$L")" 0
 }

@@ -36,7 +36,7 @@ has_hosts_until_forgotten() {
   local key i
   cluster_start --cluster-node-timeout 120000
   for key in a b c d 'e{x}'; do has_hosts_until_forgotten "$key"; done
-  for i in 1 2 3; do said <(n "$i" keys '*') '^rlock:hosts[:=]'; done
+  for i in 1 2 3; do said <(r_node "$i" keys '*') '^rlock:hosts[:=]'; done
 }
 
 @test "Sentinel: the hosts and the time of --forget outlast a failover" {
@@ -47,7 +47,7 @@ has_hosts_until_forgotten() {
   start job true web3
   is "$(hosts_of job)" 'web2 web3'
   said <("$RLOCK" --status job) '^  forgot .*, but started again since$'
-  is "$(at "$NEW" zrange 'rlock:hosts:{lock:job}' 0 -1 | grep -c '^h ')" 2
+  is "$(r_at "$NEW" zrange 'rlock:hosts:{lock:job}' 0 -1 | grep -c '^h ')" 2
 }
 
 @test "the manual's user needs no further permission, even if it is restricted to one prefix" {

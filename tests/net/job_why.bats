@@ -35,7 +35,7 @@ teardown() { rlock_teardown; cluster_restore; }
 }
 
 _is_waiting() { [[ $(listed why) == waiting ]]; }
-_is_queued_for() { [[ $(c zcard "rlock:queue:{lock:$1}") == 1 ]]; }
+_is_queued_for() { [[ $(r_cluster zcard "rlock:queue:{lock:$1}") == 1 ]]; }
 
 @test "the new primary gives the same reason after a failover" {
   local before

@@ -54,7 +54,7 @@ pause_and_wait() {
   hold_as a "${JOB[@]}"
   pause_and_wait '*'
   for i in 1 2 3; do
-    said <(n "$i" keys '*') '^rlock:pause:'
+    said <(r_node "$i" keys '*') '^rlock:pause:'
   done
   is "$(paused)" "a b c d $K"
   for name in a b c d; do is_skipped "$name"; done
@@ -135,7 +135,7 @@ pause_and_wait() {
   promote
   announce
   r del "$L" # the former primary would say that nothing runs
-  wait_until "$WAIT_BOUND" eval '(($(at "$NEW" info all | count_evals) >= 2))'
+  wait_until "$WAIT_BOUND" eval '(($(r_at "$NEW" info all | count_evals) >= 2))'
   alive "$PAUSER"
   finish a
   ended "$PAUSER"

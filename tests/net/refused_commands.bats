@@ -108,7 +108,7 @@ _is_in_nine() { [[ $(r -n 9 exists "$L") == 1 ]]; }
   wait_until "$WAIT_BOUND" _is_in_nine
   no_key
 
-  on 2 redis_restart
+  with_server 2 redis_restart
   try rl -u "$OTHERS $NINE" -n true
   is "$status" 75
 }

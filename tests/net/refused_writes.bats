@@ -69,22 +69,22 @@ take_address() { ln -sf "$REDIS_SOCK" "$T/sock"; }
 
 @test "a refused run follows its address to a healthy server" {
   old_servers 2
-  on 1 redis_refuse MISCONF
-  on 1 take_address
+  with_server 1 redis_refuse MISCONF
+  with_server 1 take_address
   bg rl -u "unix://blind:pw@$T/sock" -w infinity -c 'exit 3'
-  on 1 wait_errors MISCONF 3
-  on 2 take_address
+  with_server 1 wait_errors MISCONF 3
+  with_server 2 take_address
   ended "$PID"
   is "$status" 3
 }
 
 @test "a refused run waits for a forgotten holder, even if it has missed the restart" {
   quorum_start 2
-  on 1 redis_refuse NOREPLICAS
-  on 1 take_address
+  with_server 1 redis_refuse NOREPLICAS
+  with_server 1 take_address
   bg rl -v -u "unix://$T/sock" -w 5m --connect-timeout 100 touch "$T/ran" 2>"$T/a.err"
-  on 1 wait_errors NOREPLICAS 2
-  on 2 take_address # to the run, this is a restart during which no connection fails
+  with_server 1 wait_errors NOREPLICAS 2
+  with_server 2 take_address # to the run, this is a restart during which no connection fails
   wait_line "$T/a.err" 'the server has just started'
   not test -e "$T/ran"
 }
@@ -132,34 +132,34 @@ take_address() { ln -sf "$REDIS_SOCK" "$T/sock"; }
 
 @test "with several servers, -w outlasts a majority that refuses writes, or ends with 78" {
   quorum_start 3
-  on 1 redis_refuse OOM
-  on 2 redis_refuse NOREPLICAS
+  with_server 1 redis_refuse OOM
+  with_server 2 redis_refuse NOREPLICAS
   takes 0 1000 try to_files rl touch "$T/ran"
   refused 78 'OOM|NOREPLICAS'
   takes 1000 2000 try to_files rl -w 1 -E 0 --on-unreachable run touch "$T/ran"
   refused 78 'OOM|NOREPLICAS'
-  on 3 wait_no_key "$L"
+  with_server 3 wait_no_key "$L"
 
-  on 1 r config resetstat
+  with_server 1 r config resetstat
   bg rl -w 1m -c 'exit 3'
-  on 1 wait_errors OOM 3
-  on 1 redis_accept
+  with_server 1 wait_errors OOM 3
+  with_server 1 redis_accept
   ended "$PID"
   is "$status" 3
 }
 
 @test "with several servers, -w waits for a full server only if that can lead to a majority" {
   quorum_start 3
-  on 1 redis_refuse OOM
-  on 2 r config set requirepass secret
+  with_server 1 redis_refuse OOM
+  with_server 2 r config set requirepass secret
   bg rl -w 1m -c 'exit 3'
-  on 1 wait_errors OOM 3
-  on 1 redis_accept
+  with_server 1 wait_errors OOM 3
+  with_server 1 redis_accept
   ended "$PID"
   is "$status" 3
 
-  on 1 redis_refuse OOM
-  on 3 r config set requirepass secret
+  with_server 1 redis_refuse OOM
+  with_server 3 r config set requirepass secret
   takes 0 1000 try to_files rl -w 1m touch "$T/ran"
   refused 77 NOAUTH
 }

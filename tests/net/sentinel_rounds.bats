@@ -13,7 +13,7 @@ setup() {
   redis_start --tcp
   node new
   NEW=$PORT
-  at "$NEW" set "rlock:outage:{$L}" "$(REDIS_SOCK=$NEW over_note)" # it is young, but has lost nothing
+  r_at "$NEW" set "rlock:outage:{$L}" "$(REDIS_SOCK=$NEW over_note)" # it is young, but has lost nothing
   imitate follower
   export RLOCK_URL=sentinel://127.0.0.1:$PORT/prim
   imitate leader
@@ -43,7 +43,7 @@ imitate() {
   read -r PORT <"$T/$1/log"
 }
 
-replicate() { at "$NEW" set "$L" "$(r get "$L")" px 60000; }
+replicate() { r_at "$NEW" set "$L" "$(r get "$L")" px 60000; }
 
 slow_failover() {
   tell leader delay 0.7
@@ -61,7 +61,7 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
     r del "$L"
     # shellcheck disable=SC2086
     hold -v $options 2>"$T/err"
-    is "$(at "$NEW" exists "$L")" 1
+    is "$(r_at "$NEW" exists "$L")" 1
     said "$T/err" "sentinel 127.0.0.1:$LEADER: no answer yet"
     let_go
   done
@@ -72,7 +72,7 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   script a "$OPEN; ${TAKE/9/-w 30 9}; reach held; await end"
   start a
   wait_file "$T/held"
-  is "$(at "$NEW" exists "$L")" 1
+  is "$(r_at "$NEW" exists "$L")" 1
   touch "$T/end"
   ended "$PID"
 }
@@ -84,7 +84,7 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   tell follower delay 1.5
   finish h
   ended "$PID_h"
-  is "$status $(at "$NEW" exists "rlock:done:{$L}")" '0 1'
+  is "$status $(r_at "$NEW" exists "rlock:done:{$L}")" '0 1'
 }
 
 @test "--renew and --release wait for a slow leader" {
@@ -93,9 +93,9 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   replicate
   slow_failover
   rl --renew --token "$token" -t 1h
-  left_of 3600000 "$(at "$NEW" pttl "$L")"
+  left_of 3600000 "$(r_at "$NEW" pttl "$L")"
   rl --release --token "$token"
-  is "$(at "$NEW" exists "$L")" 0
+  is "$(r_at "$NEW" exists "$L")" 0
 }
 
 @test "a step does not believe a former primary that lacks its token" {
@@ -113,7 +113,7 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   wait_line "$T/err" 'no answer yet'
   tell follower primary "$NEW 1"
   wait_file "$T/pid" 30
-  is "$(at "$NEW" exists "$L")" 1
+  is "$(r_at "$NEW" exists "$L")" 1
 }
 
 @test "a promotion that the leader has reported still counts after the wait for the leader" {
@@ -126,7 +126,7 @@ _has_rounds() { (($(grep -c ADDR "$T/follower/log") >= $1)); }
   pass_ms 1500
   tell follower primary "$NEW 1"
   ended "$PID_h"
-  is "$status $(at "$NEW" exists "rlock:done:{$L}")" '0 1'
+  is "$status $(r_at "$NEW" exists "rlock:done:{$L}")" '0 1'
 }
 
 @test "--command-timeout, a third of the lease and -w each limit the wait, and the command runs" {
@@ -201,7 +201,7 @@ follows_after() {
   wait_line "$T/leader/log" ADDR
   tell leader primary "$NEW 1"
   ended "$PID" 20
-  is "$status $(at "$NEW" exists "$L")" '0 0'
+  is "$status $(r_at "$NEW" exists "$L")" '0 0'
 }
 
 @test "a run waits while the Sentinels name a replica, and says why" {
@@ -215,7 +215,7 @@ follows_after() {
 }
 
 @test "-n is not refused by its own lock, which has reached the new primary" {
-  at "$NEW" replicaof 127.0.0.1 "$REDIS_PORT"
+  r_at "$NEW" replicaof 127.0.0.1 "$REDIS_PORT"
   r config set repl-diskless-sync-delay 0
   PRIMARY=$REDIS_PORT wait_until 20 _replicas 1
   PROXY_TO=127.0.0.1:$REDIS_PORT proxy_start --tcp
@@ -224,13 +224,13 @@ follows_after() {
   tell leader primary "${PROXY_URL##*:} 0"
 
   bg rl -n -t 1h --connect-timeout 60 -c 'exit 3'
-  _has_lock() { [[ $(at "$NEW" exists "$L") == 1 ]]; }
+  _has_lock() { [[ $(r_at "$NEW" exists "$L") == 1 ]]; }
   wait_until "$WAIT_BOUND" _has_lock
-  at "$NEW" replicaof no one
+  r_at "$NEW" replicaof no one
   tell follower primary "$NEW 1"
   proxy pass
   ended "$PID"
-  is "$status $(at "$NEW" exists "$L")" '3 0'
+  is "$status $(r_at "$NEW" exists "$L")" '3 0'
 }
 
 both_name() {

@@ -60,7 +60,7 @@ reconnects() {
 third_by_name() {
   redis_stop
   quorum_start 3 --tcp
-  RLOCK_URL="$(url 1) $(url 2) redis://lock.test:$(on 3 r config get port | tail -1)"
+  RLOCK_URL="$(url 1) $(url 2) redis://lock.test:$(with_server 3 r config get port | tail -1)"
 }
 
 @test "once a majority has answered, a name that hangs does not make a held lock look like an outage" {
@@ -68,10 +68,10 @@ third_by_name() {
   echo 'options timeout:30' >>"$T/resolv.conf"
   dns 1
   dns 2
-  on 1 r set "$L" theirs ex 600
+  with_server 1 r set "$L" theirs ex 600
   try rl -w 3 --connect-timeout 20 --on-unreachable run -c 'exit 3'
   is "$status" 75
-  on 2 r set "$L" theirs ex 600
+  with_server 2 r set "$L" theirs ex 600
   takes 0 2500 try rl -n --connect-timeout 20 true
   is "$status" 75
 }
@@ -80,7 +80,7 @@ third_by_name() {
   third_by_name
   dns 1 1.7 127.0.0.1
   dns 2 1.7 127.0.0.1
-  on 2 redis_refuse OOM
+  with_server 2 redis_refuse OOM
   try rl -v -n --connect-timeout 20 -c 'exit 3'
   is "$status" 3
   [[ $output != *'trying again'* ]]

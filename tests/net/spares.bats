@@ -8,8 +8,8 @@ load relay
 
 declare -gA PORT SERVER_PID
 
-# on NAME COMMAND...: for r, rl and the waits.
-on() {
+# with_own_server NAME COMMAND...: for r, rl and the waits.
+with_own_server() {
   local socket=$REDIS_DIR/$1
   REDIS_SOCK=$socket RLOCK_URL=unix://$socket REDIS_DIR=$T "${@:2}"
 }
@@ -17,7 +17,7 @@ on() {
 start_server() { # NAME OPTIONS...
   tls_server good --unixsocket "$REDIS_DIR/$1" "${@:2}"
   PORT[$1]=$TLS_PORT SERVER_PID[$1]=$PID
-  wait_until "$WAIT_BOUND" on "$1" r ping
+  wait_until "$WAIT_BOUND" with_own_server "$1" r ping
 }
 
 freeze() { kill -STOP "${SERVER_PID[$1]}" && wait_stopped "${SERVER_PID[$1]}"; }
@@ -31,11 +31,11 @@ start_clusters() {
   for name; do
     start_server "$name" --cluster-enabled yes --tls-cluster yes --cluster-config-file "$name.nodes" \
       --cluster-announce-tls-port "${ADDRESS#*:}"
-    on "$name" r cluster addslotsrange 0 16383
+    with_own_server "$name" r cluster addslotsrange 0 16383
   done
   for name; do
-    wait_until "$WAIT_BOUND" on "$name" is_ready
-    on "$name" end_suspicion
+    wait_until "$WAIT_BOUND" with_own_server "$name" is_ready
+    with_own_server "$name" end_suspicion
   done
   route "${PORT[$1]}"
   RLOCK_URL=clusters://$ADDRESS
@@ -43,7 +43,7 @@ start_clusters() {
 
 start_primary() { # NAME
   start_server "$1"
-  on "$1" end_suspicion
+  with_own_server "$1" end_suspicion
 }
 
 # start_sentinel NAME PORT [EPOCH]: it names the server at that port, which it does not replace.
@@ -92,15 +92,15 @@ succeeds() {
   ran 1
 }
 
-has_one_run_in_history() { is "$(on one rl --runs --json | grep -o '"outcome": "[a-z]*"')" '"outcome": "ran"'; }
+has_one_run_in_history() { is "$(with_own_server one rl --runs --json | grep -o '"outcome": "[a-z]*"')" '"outcome": "ran"'; }
 
 # queue_behind N OPTIONS...: the run joins the queue behind so many others, which do not use the relay.
 queue_behind() {
   local i name=${SERVER_NAME:-one}
-  on "$name" rl --acquire -t 1h
+  with_own_server "$name" rl --acquire -t 1h
   for ((i = 1; i <= $1; i++)); do
     RLOCK_URL=unix://$REDIS_DIR/$name start "other$i"
-    on "$name" wait_waiters "$i"
+    with_own_server "$name" wait_waiters "$i"
   done
   start_run "${@:2}"
   wait_line "$T/run.err" 'waiting: held by'
@@ -144,7 +144,7 @@ costs_one_handshake() { # NAME OPTIONS...
 # The server carries out no script until `client unpause`.
 stalls_after_request() { # OPTIONS...
   ignore_probes one
-  on one r client pause 600000 write
+  with_own_server one r client pause 600000 write
   start_run "$@"
   has_tried_three_times
 }
@@ -153,55 +153,55 @@ stalls_after_request() { # OPTIONS...
   start_clusters one
   stalls_after_request -t 1h --every 1d --attempts 1 --history 5
   is "$(count handshake)" 1
-  on one r client unpause
+  with_own_server one r client unpause
   succeeds
-  on one no_key
+  with_own_server one no_key
   has_one_run_in_history
 }
 
 @test "a late grant does not count for the next try" {
   local token
   start_clusters one
-  on one rl true
+  with_own_server one rl true
   stalls_after_request -t 1h
   freeze_run "$RUN"
-  on one r client unpause
-  token=$(on one rl --acquire -w 10 -t 1h)
+  with_own_server one r client unpause
+  token=$(with_own_server one rl --acquire -w 10 -t 1h)
   thaw_run "$RUN"
-  on one wait_waiters 1
+  with_own_server one wait_waiters 1
   ran 0
-  on one rl --release --token "$token"
+  with_own_server one rl --release --token "$token"
   succeeds
 }
 
 @test "a connection that is taken over logs in again, with the newest password" {
   start_clusters one
-  on one r acl setuser jobs on '>old' '~*' '&*' +@all
+  with_own_server one r acl setuser jobs on '>old' '~*' '&*' +@all
   echo old >"$T/password"
   stalls_after_request -u "clusters://jobs@$ADDRESS" --password-file "$T/password"
-  on one r acl setuser jobs resetpass '>new'
+  with_own_server one r acl setuser jobs resetpass '>new'
   echo new >"$T/password"
   takes_connection_over
   is "$(count handshake)" 1
-  on one r client unpause
+  with_own_server one r client unpause
   succeeds
 }
 
 @test "a connection that is taken over keeps its database" {
   start_primary one
   relay_primary one
-  on one r -n 3 set "rlock:outage:{$L}" "$(on one over_note)"
+  with_own_server one r -n 3 set "rlock:outage:{$L}" "$(with_own_server one over_note)"
   stalls_after_request -u "$RLOCK_URL/3" --once 1h
   is "$(count handshake)" 1
-  on one r client unpause
+  with_own_server one r client unpause
   succeeds
-  is "$(on one r -n 3 exists "rlock:done:{$L}") $(on one r exists "rlock:done:{$L}")" '1 0'
-  is "$(on one r -n 3 exists "$L") $(on one r exists "$L")" '0 0'
+  is "$(with_own_server one r -n 3 exists "rlock:done:{$L}") $(with_own_server one r exists "rlock:done:{$L}")" '1 0'
+  is "$(with_own_server one r -n 3 exists "$L") $(with_own_server one r exists "$L")" '0 0'
 }
 
 @test "a connection on which the server refuses UNSUBSCRIBE is not taken over" {
   start_clusters one
-  on one r acl setuser jobs on '>secret' '~*' '&*' +@all -unsubscribe
+  with_own_server one r acl setuser jobs on '>secret' '~*' '&*' +@all -unsubscribe
   queue_behind 5 -u "clusters://jobs:secret@$ADDRESS"
   freeze one
   has_timed_out
@@ -224,11 +224,11 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
   delay_connections
   start_run -u "clusters://127.0.0.1:${PORT[one]}" --connect-timeout 1m
   wait_for 1 handshake
-  wait_until "$WAIT_BOUND" on one has_no_rlock_client
+  wait_until "$WAIT_BOUND" with_own_server one has_no_rlock_client
   pass_connections
   succeeds
 
-  on one r config set maxclients 1
+  with_own_server one r config set maxclients 1
   rl -u "clusters://127.0.0.1:${PORT[one]}" -w 1m true
 }
 
@@ -263,14 +263,14 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
 
 @test "the fifth waiter reaches a new server in time to hold it back, even if probes are ignored" {
   start_clusters old new
-  on new r del "rlock:outage:{$L}"
+  with_own_server new r del "rlock:outage:{$L}"
   ignore_probes old
   SERVER_NAME=old queue_behind 4
   freeze old
   has_tried_three_times
   ignore_probes new
-  on new wait_waiters 1
-  try on new rl -n true
+  with_own_server new wait_waiters 1
+  try with_own_server new rl -n true
   is "$status" 75
 }
 
@@ -281,7 +281,7 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
   has_tried_three_times
   thaw one
   wait_line "$T/run.err" 'answering again'
-  on one wait_waiters 6
+  with_own_server one wait_waiters 6
   is "$(count handshake)" 1
 }
 
@@ -295,8 +295,8 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
   freeze old
   start_run
   has_tried_three_times
-  on sentinel r sentinel remove primary
-  on sentinel r sentinel monitor primary 127.0.0.1 "${PORT[new]}" 2
+  with_own_server sentinel r sentinel remove primary
+  with_own_server sentinel r sentinel monitor primary 127.0.0.1 "${PORT[new]}" 2
   succeeds
 }
 
@@ -336,13 +336,13 @@ has_no_rlock_client() { [[ $(r client list) != *name=rlock* ]]; }
 
 # The server `new` has a holder, and `old` would grant the lock.
 waits_on_new_server() {
-  on new wait_waiters 1
+  with_own_server new wait_waiters 1
   ran 0
 }
 
 # is_replaced_while_frozen OLD NEW: the relay leads to the server OLD until the run has timed out.
 is_replaced_while_frozen() {
-  on new rl --acquire -t 1h
+  with_own_server new rl --acquire -t 1h
   freeze "$1"
   ignore_probes "$1"
   start_run
@@ -370,13 +370,13 @@ replaces() { # OLD NEW
 
 @test "a replaced host of a cluster cannot lead to a former primary on a spare" {
   start_clusters old new
-  on old r config set cluster-announce-tls-port 0
+  with_own_server old r config set cluster-announce-tls-port 0
   replaces old new
 }
 
 @test "a replaced host of a cluster cannot confirm its grant at the address that it has announced" {
   start_clusters old new
-  on old r config set cluster-announce-tls-port 0
+  with_own_server old r config set cluster-announce-tls-port 0
   is_replaced_while_frozen old new
   delay_connections
   thaw old
@@ -419,9 +419,9 @@ start_sentinels() {
 @test "the connection of a search in the background does not outlast its try" {
   start_clusters old new
   ignore_probes old
-  on new rl --acquire -t 1h
-  on old r cluster delslots 0
-  wait_until "$WAIT_BOUND" not on old is_ready
+  with_own_server new rl --acquire -t 1h
+  with_own_server old r cluster delslots 0
+  wait_until "$WAIT_BOUND" not with_own_server old is_ready
   start_run
   wait_for 2 handshake
   pass_ms 2000
@@ -429,16 +429,16 @@ start_sentinels() {
 
   # The connection for the lock ends, but not that of the search.
   ignore_probes new
-  on old r cluster addslots 0
-  wait_until "$WAIT_BOUND" on old is_ready
-  on old r client kill id "$(on old r client list | sed -n '/name=rlock/ { s/^id=\([0-9]*\).*/\1/p; q; }')"
+  with_own_server old r cluster addslots 0
+  wait_until "$WAIT_BOUND" with_own_server old is_ready
+  with_own_server old r client kill id "$(with_own_server old r client list | sed -n '/name=rlock/ { s/^id=\([0-9]*\).*/\1/p; q; }')"
   thaw_run "$RUN"
   waits_on_new_server
 }
 
 @test "a server that is replaced while the check of its grant is slow cannot grant the lock" {
   start_clusters old new
-  on new rl --acquire -t 1h
+  with_own_server new rl --acquire -t 1h
   freeze old
   ignore_probes old
   start_run -t 6
@@ -471,8 +471,8 @@ reaches_check() { # OPTIONS...
   kill -TERM "$RUN"
   ended "$RUN"
   is "$status" 143
-  on one wait_no_key "$L"
-  on one rl --every 1d --attempts 1 -c 'echo >>"$T/ran"'
+  with_own_server one wait_no_key "$L"
+  with_own_server one rl --every 1d --attempts 1 -c 'echo >>"$T/ran"'
   ran 1
 }
 
@@ -494,7 +494,7 @@ reaches_check() { # OPTIONS...
   kill -TERM "$RUN"
   ended "$RUN"
   is "$status" 143
-  on one wait_no_key "$L"
-  on one rl --every 1d --attempts 1 -c 'echo >>"$T/ran"'
+  with_own_server one wait_no_key "$L"
+  with_own_server one rl --every 1d --attempts 1 -c 'echo >>"$T/ran"'
   ran 1
 }

@@ -22,7 +22,7 @@ start_sentinel() {
 # promote: the replica gets all changes so far, and no later ones.
 promote() {
   wait_until 15 _replicas 1
-  at "$NEW" replicaof no one
+  r_at "$NEW" replicaof no one
 }
 
 announce() {

@@ -16,8 +16,8 @@ teardown() { rlock_teardown; quorum_restore; }
 @test "nested runs and steps take turns if one of three servers goes down" {
   local scenario
   for scenario in siblings_take_turns steps_take_turns step_outlasts_release; do
-    scenarios "$scenario on 1 redis_down"
-    on 1 redis_up
+    scenarios "$scenario with_server 1 redis_down"
+    with_server 1 redis_up
   done
 }
 
@@ -40,7 +40,7 @@ teardown() { rlock_teardown; quorum_restore; }
   RLOCK_TOKENS=$outer timeless hold_as a -t 1h -u "unix://$T/down $(url 2) $(url 3)"
   each_server set "rlock:stop:{$L}:${outer:8:32}" operator px 600000
   RLOCK_TOKENS=$outer await_turn rollback
-  on 1 r config resetstat
+  with_server 1 r config resetstat
   wait_until 20 _has_scripts 1 4
   succeeds a rollback
 }
@@ -59,10 +59,10 @@ teardown() { rlock_teardown; quorum_restore; }
 
 each_server() {
   local i
-  for i in 1 2 3; do on "$i" r "$@"; done
+  for i in 1 2 3; do with_server "$i" r "$@"; done
 }
 
-_has_scripts() { (($(on "$1" evals) >= $2)); }
+_has_scripts() { (($(with_server "$1" evals) >= $2)); }
 
 @test "on three servers, a run that waits for its turn exits with 76 after --break" {
   scenarios loss_cancels_waiting_{runs,steps}' rl --break'
@@ -71,8 +71,8 @@ _has_scripts() { (($(on "$1" evals) >= $2)); }
 # restart_empty NUMBER...: all at once, so that no holder can restore its lock in between.
 restart_empty() {
   local i
-  for i; do on "$i" redis_down; done
-  for i; do on "$i" redis_up; done
+  for i; do with_server "$i" redis_down; done
+  for i; do with_server "$i" redis_up; done
 }
 
 @test "a run that waits for its turn exits with 76 if all three servers lose their data" {
@@ -161,8 +161,8 @@ readers_overlap() {
 @test "a step exits with 69 if one of three servers is down and another lacks its token" {
   local token options
   token=$(rl --acquire -t 1h)
-  on 1 redis_down
-  on 2 r del "$L"
+  with_server 1 redis_down
+  with_server 2 r del "$L"
   for options in '' -n '-w 1'; do
     # shellcheck disable=SC2086
     bg rl --token "$token" $options touch "$T/ran" 2>"$T/err"
@@ -170,7 +170,7 @@ readers_overlap() {
     is "$options: $status" "$options: 69"
   done
   not test -e "$T/ran"
-  is "$(on 2 r exists "$L") $(on 3 r get "$L")" "0 $token"
+  is "$(with_server 2 r exists "$L") $(with_server 3 r get "$L")" "0 $token"
 }
 
 # _has_restored NUMBER NAME: that server has this run and its parent again.  Counting is not enough,

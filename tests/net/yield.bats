@@ -127,7 +127,7 @@ runs_after_other_has_stopped() {
   is "$status" 0
 
   # A success that was dated by the delayed request would cover the next run.
-  on good "${JOB[@]}" -c "$WORK"
+  rl_on good "${JOB[@]}" -c "$WORK"
   ran_on 'bad good'
 }
 
@@ -136,7 +136,7 @@ runs_after_other_has_stopped() {
   load_scripts
   proxy_start
   proxy delay 400
-  takes 3400 2650 try to_files on bad -v -u "$PROXY_URL" --every 1m -c "$WORK"
+  takes 3400 2650 try to_files rl_on bad -v -u "$PROXY_URL" --every 1m -c "$WORK"
   is "$status" 0
   yielded_once
   ran_on bad
@@ -154,7 +154,7 @@ runs_after_other_has_stopped() {
   wait_until 15 _replicas 2
   yields_and_waits
   fail_over
-  on good "${JOB[@]}" -c "$WORK"
+  rl_on good "${JOB[@]}" -c "$WORK"
   goes_on_after_yield
   ran_on good
   yielded_once
@@ -168,7 +168,7 @@ runs_after_other_has_stopped() {
   from=$(owner "$slot")
   yields_and_waits
   migrate "$slot" "$from" $((from % 3 + 1))
-  on good "${JOB[@]}" -c "$WORK"
+  rl_on good "${JOB[@]}" -c "$WORK"
   goes_on_after_yield
   ran_on good
   yielded_once

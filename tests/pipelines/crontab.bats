@@ -18,7 +18,7 @@ teardown() { rlock_teardown; }
 play() {
   { printf '%s\n' '- hosts: all' '  gather_facts: false' '  tasks:'; recipe install-ansible | sed 's/^/  /'; } \
     >"$T/shared/play.yml"
-  try on "$1" PATH="${DIRECTORY:-/usr/local/bin}:/usr/bin:/bin" ANSIBLE_REMOTE_TEMP=/run/ansible \
+  try run_on "$1" PATH="${DIRECTORY:-/usr/local/bin}:/usr/bin:/bin" ANSIBLE_REMOTE_TEMP=/run/ansible \
     ansible-playbook -c local -i "$1," -e ansible_python_interpreter=/usr/bin/python3 "${@:2}" play.yml </dev/null
 }
 
@@ -64,7 +64,7 @@ play() {
   cmp "$T/a/etc/cron.d/shop" "$T/wanted"
 }
 
-known_jobs() { on a rlock --list --json | jq -r '.key + " " + .job_state' | xargs; }
+known_jobs() { run_on a rlock --list --json | jq -r '.key + " " + .job_state' | xargs; }
 
 # plays_and_knows JOBS OPTION...
 plays_and_knows() {
@@ -97,6 +97,6 @@ plays_and_knows() {
 
   cp "$T/rlock.conf" "$T/a/etc"
   plays_and_knows ''
-  on a sh -c "$(recipe install-ansible | grep -o 'rlock --register .*')"
+  run_on a sh -c "$(recipe install-ansible | grep -o 'rlock --register .*')"
   is "$(known_jobs)" 'a new'
 }

@@ -16,21 +16,21 @@ teardown() { rlock_teardown; }
 
 @test "a host does not yield if all others have the previous release" {
   has_failed_on bad
-  PROGRAM=$OLD try on old --every 2h false
+  PROGRAM=$OLD try rl_on old --every 2h false
   is "$status" 75
-  starts_at_once on bad
+  starts_at_once rl_on bad
 }
 
 @test "a host with the previous release can go first" {
   has_failed_on bad good
   yields
-  PROGRAM=$OLD on old "${JOB[@]}" -c "$WORK"
+  PROGRAM=$OLD rl_on old "${JOB[@]}" -c "$WORK"
   yield_ends 0
   ran_on old
 }
 
 @test "a host yields for a failure from before its upgrade" {
   PROGRAM=$OLD has_failed_on bad
-  try on good --every 2h false
+  try rl_on good --every 2h false
   goes_last
 }

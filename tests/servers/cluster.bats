@@ -18,7 +18,7 @@ teardown() {
   redis_stop
 }
 
-is_loading() { [[ $(n 1 ping 2>&1) == *LOADING* ]]; }
+is_loading() { [[ $(r_node 1 ping 2>&1) == *LOADING* ]]; }
 
 all_name_new_primary() {
   local i
@@ -27,10 +27,10 @@ all_name_new_primary() {
 
 # Server 4 takes over from server 1, which then loads its data for several minutes.
 replace_and_restart_first() {
-  n 1 eval "for i = 1, 20000 do redis.call('SET', KEYS[1] .. i, string.rep('x', 1100)) end" 1 '{b}'
-  is "$(n 1 save)" OK
+  r_node 1 eval "for i = 1, 20000 do redis.call('SET', KEYS[1] .. i, string.rep('x', 1100)) end" 1 '{b}'
+  is "$(r_node 1 save)" OK
   cluster_down 1
-  is "$(n 4 cluster failover takeover)" OK
+  is "$(r_node 4 cluster failover takeover)" OK
   wait_until 30 all_name_new_primary
 
   cluster_spawn 1 --key-load-delay 10000 --loading-process-events-interval-bytes 1024

@@ -17,11 +17,11 @@ setup() {
   create_server server
   recipe redis.conf | sed "s/PASSWORD/$PASSWORD/" | append server $CONF
   restart_server
-  on server "$(recipe late-address)"
+  on_machine server "$(recipe late-address)"
 
   for host in web1 web2; do
     guest machine create $host "${ADDRESS[$host]}"
-    on $host "{ $(recipe password-file); } <<<$PASSWORD"
+    on_machine $host "{ $(recipe password-file); } <<<$PASSWORD"
     recipe first-rlock.conf | append $host /etc/rlock.conf
   done
 }
@@ -31,7 +31,7 @@ teardown() {
   show_last_result
   if has_failed; then
     for machine in $(guest ls /run/machines); do
-      on "$machine" 'journalctl -q -n 12' || true
+      on_machine "$machine" 'journalctl -q -n 12' || true
     done
   fi
   guest machine remove-all
@@ -39,9 +39,9 @@ teardown() {
 
 # --- the machines --------------------------------------------------------------------------------
 
-# on MACHINE LINE: on a busy host, the emulated CPU can need more than the default two seconds for a
+# on_machine MACHINE LINE: on a busy host, the emulated CPU can need more than the default two seconds for a
 # TLS connection.  The runs in units keep the default, because they retry.
-on() { guest machine run "$1" 'rlock() { command rlock --connect-timeout 20 "$@"; }; '"$2"; }
+on_machine() { guest machine run "$1" 'rlock() { command rlock --connect-timeout 20 "$@"; }; '"$2"; }
 
 copy() { guest machine copy "$@"; }
 
@@ -49,19 +49,19 @@ copy() { guest machine copy "$@"; }
 append() {
   local text
   text=$(grep '')
-  on "$1" "cat >>$2 <<<${text@Q}"
+  on_machine "$1" "cat >>$2 <<<${text@Q}"
 }
 
 # create_server NAME: as after `apt install redis-server`.
 create_server() {
   guest machine create "$1" "${ADDRESS[$1]}"
-  on "$1" 'SYSTEMCTL_SKIP_SYSV=1 systemctl -q enable --no-reload --now redis-server'
+  on_machine "$1" 'SYSTEMCTL_SKIP_SYSV=1 systemctl -q enable --no-reload --now redis-server'
 }
 
-restart_server() { on server "$(quoted 'ONE SERVER' 'systemctl restart')"; }
+restart_server() { on_machine server "$(quoted 'ONE SERVER' 'systemctl restart')"; }
 
 # admin MACHINE LINE: after the manual's login.
-admin() { on "$1" "{ $(recipe log-in); } <<<$PASSWORD; $2"; }
+admin() { on_machine "$1" "{ $(recipe log-in); } <<<$PASSWORD; $2"; }
 
 # prints_ok COMMAND...: it succeeds, and its last line is OK.
 prints_ok() {
@@ -82,32 +82,32 @@ matches() {
 }
 
 # unit_has MACHINE UNIT PROPERTY VALUE
-unit_has() { is "$(on "$1" "systemctl show -P $3 $2")" "$4"; }
+unit_has() { is "$(on_machine "$1" "systemctl show -P $3 $2")" "$4"; }
 
 # --- the jobs ------------------------------------------------------------------------------------
 
 # can_run HOST [OPTIONS], cannot_run HOST STATUS MESSAGE [OPTIONS]: a new run starts its command, or fails.
-can_run() { exits_with 3 on "$1" "rlock -k probe -w 30 ${2:-} -c 'exit 3'"; }
+can_run() { exits_with 3 on_machine "$1" "rlock -k probe -w 30 ${2:-} -c 'exit 3'"; }
 
 cannot_run() {
-  exits_with "$2" on "$1" "rlock -k probe -w 15 ${4:-} -c 'exit 3'"
+  exits_with "$2" on_machine "$1" "rlock -k probe -w 15 ${4:-} -c 'exit 3'"
   matches "$output" "$3"
 }
 
 # start_long_job HOST [OPTIONS OF RLOCK] [OPTIONS OF SYSTEMD-RUN]: holds job:HOST until finish_long_job.
 start_long_job() {
-  on "$1" "mkfifo end && systemd-run -q --unit job --remain-after-exit --same-dir ${3:-} \
+  on_machine "$1" "mkfifo end && systemd-run -q --unit job --remain-after-exit --same-dir ${3:-} \
     rlock -k job:$1 -t 2m ${2:-} -c 'touch started; cat end'"
-  eventually on "$1" 'rm started'
+  eventually on_machine "$1" 'rm started'
 }
 
 # The lock must be free afterward, which shows that the job could still reach the server.
 finish_long_job() {
   unit_has "$1" job SubState running
-  on "$1" 'echo >end; rm end'
+  on_machine "$1" 'echo >end; rm end'
   eventually unit_has "$1" job SubState exited
-  exits_with 1 on "$1" "rlock --status job:$1"
-  on "$1" 'systemctl stop job'
+  exits_with 1 on_machine "$1" "rlock --status job:$1"
+  on_machine "$1" 'systemctl stop job'
 }
 
 # is_connected HOST PORT [USER]: a run of this host has logged in to the server.
@@ -117,24 +117,24 @@ is_connected() {
 }
 
 # yearly HOST KEY: starts a scheduled job, which prints "ran" unless it is skipped.
-yearly() { on "$1" "rlock -q -k $2 --every 365d --history 5 -w 30 echo ran" || echo "status $?"; }
+yearly() { on_machine "$1" "rlock -q -k $2 --every 365d --history 5 -w 30 echo ran" || echo "status $?"; }
 
 # start_mailer HOST: the manual's service for a leader.
 start_mailer() {
   recipe mailer.service | append "$1" "$UNITS/mailer.service"
   printf '%s\n' '#!/bin/sh' 'exec sleep 900' | append "$1" /usr/bin/mailer
-  on "$1" 'chmod +x /usr/bin/mailer && systemctl start mailer'
+  on_machine "$1" 'chmod +x /usr/bin/mailer && systemctl start mailer'
 }
 
 # leaders_are HOSTS: only these run the daemon.
 leaders_are() {
-  is "$(for host in web1 web2; do on $host "! pgrep -x sleep >/dev/null || echo $host"; done)" "$1"
+  is "$(for host in web1 web2; do on_machine $host "! pgrep -x sleep >/dev/null || echo $host"; done)" "$1"
 }
 
 # --- steps that several procedures share ---------------------------------------------------------
 
 create_user() {
-  on server "$(recipe password)"
+  on_machine server "$(recipe password)"
   is "$(admin server "$(recipe create-user)")" $'OK\nOK'
   prints_ok admin server "$(recipe save-user)"
 }
@@ -144,14 +144,14 @@ set_up_user() {
   create_user
   for host in web1 web2; do
     copy server /etc/rlock.jobs.pw $host
-    on $host 'chgrp rlock /etc/rlock.jobs.pw && rm /etc/rlock.conf'
+    on_machine $host 'chgrp rlock /etc/rlock.jobs.pw && rm /etc/rlock.conf'
     recipe rlock.conf | sed "s/HOST/${ADDRESS[server]}/" | append $host /etc/rlock.conf
   done
 }
 
-create_certificate() { on "$1" "$(recipe tls-certificate | sed "s/10.0.0.5/${ADDRESS[$1]}/")"; }
+create_certificate() { on_machine "$1" "$(recipe tls-certificate | sed "s/10.0.0.5/${ADDRESS[$1]}/")"; }
 
-rename_certificate() { on "$1" "cd /etc/redis && mv $2.key $3.key && mv $2.crt $3.crt"; } # SERVER FROM TO
+rename_certificate() { on_machine "$1" "cd /etc/redis && mv $2.key $3.key && mv $2.crt $3.crt"; } # SERVER FROM TO
 
 replace_certificate() {
   rename_certificate "$1" tls old
@@ -161,33 +161,33 @@ replace_certificate() {
 # trust SERVER HOST
 trust() {
   copy "$1" /etc/redis/tls.crt "$2" /root/tls.crt
-  on "$2" 'cat tls.crt >>/etc/rlock.crt'
+  on_machine "$2" 'cat tls.crt >>/etc/rlock.crt'
 }
 
 enable_tls() {
   recipe tls-redis.conf | append server $CONF
-  on server "$(quoted TLS 'systemctl restart' | sed 's/ :$//')"
+  on_machine server "$(quoted TLS 'systemctl restart' | sed 's/ :$//')"
 }
 
 close_plain_port() {
-  on server 'iptables -A INPUT ! -i lo -p tcp --dport 6379 -j REJECT --reject-with tcp-reset'
+  on_machine server 'iptables -A INPUT ! -i lo -p tcp --dport 6379 -j REJECT --reject-with tcp-reset'
 }
 
 # switch_to_tls HOST [USER@]
 switch_to_tls() {
   trust server "$1"
-  on "$1" 'sed -i /^url/d /etc/rlock.conf'
+  on_machine "$1" 'sed -i /^url/d /etc/rlock.conf'
   recipe tls-rlock.conf | sed "s|//|&${2:-}|" | append "$1" /etc/rlock.conf
-  on "$1" "$(quoted TLS 'rlock --list')"
+  on_machine "$1" "$(quoted TLS 'rlock --list')"
 }
 
 start_new_server() {
-  on new "sed -i '/^bind/s/${ADDRESS[server]}/${ADDRESS[new]}/' $CONF"
-  on new "$(quoted 'CHANGING SERVERS' 'systemctl start')"
+  on_machine new "sed -i '/^bind/s/${ADDRESS[server]}/${ADDRESS[new]}/' $CONF"
+  on_machine new "$(quoted 'CHANGING SERVERS' 'systemctl start')"
 }
 
 # point_at SERVER HOST
-point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"; }
+point_at() { on_machine "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"; }
 
 # --- the procedures ------------------------------------------------------------------------------
 
@@ -199,10 +199,10 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   switch_to_tls web1 jobs@
   switch_to_tls web2 jobs@
   is "$(yearly web1 before)" ran
-  history=$(on web1 'rlock --runs before --json')
+  history=$(on_machine web1 'rlock --runs before --json')
   matches "$history" '"outcome": ?"ran"'
   is "$(yearly web1 nightly)" ran
-  on web1 'rlock --pause nightly'
+  on_machine web1 'rlock --pause nightly'
 
   # Step 1.  The administrator also forgets a leader and its standby.
   create_server new
@@ -211,14 +211,14 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   start_mailer web1
 
   # Step 3 refuses to run on the wrong server.
-  on server 'tar -cPf redis.tar /etc/redis'
+  on_machine server 'tar -cPf redis.tar /etc/redis'
   exits_with 1 admin server "$(recipe move-unpack)"
-  on server 'rm redis.tar'
+  on_machine server 'rm redis.tar'
   can_run web1
 
   # Step 2.
-  prints_ok on server "$(recipe move-pack)"
-  is "$(on server 'stat -c %a redis.tar')" 600
+  prints_ok on_machine server "$(recipe move-pack)"
+  is "$(on_machine server 'stat -c %a redis.tar')" 600
   unit_has server redis-server ActiveState inactive
   guest machine reboot server
   unit_has server redis-server ActiveState inactive
@@ -226,27 +226,27 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
 
   # Step 3 fails with half an archive, and while the server has an application's data.
   copy server /root/redis.tar new
-  on new 'truncate -s 30000 redis.tar'
-  exits_with 2 on new "$(recipe move-unpack)"
+  on_machine new 'truncate -s 30000 redis.tar'
+  exits_with 2 on_machine new "$(recipe move-unpack)"
   copy server /root/redis.tar new
-  prints_ok on new 'redis-cli -n 3 set application data'
-  try on new "$(recipe move-unpack)"
+  prints_ok on_machine new 'redis-cli -n 3 set application data'
+  try on_machine new "$(recipe move-unpack)"
   is "$status $output" '1 '
-  is "$(on new 'redis-cli -n 3 getdel application')" data
-  prints_ok on new "$(recipe move-unpack)"
+  is "$(on_machine new 'redis-cli -n 3 getdel application')" data
+  prints_ok on_machine new "$(recipe move-unpack)"
 
   # Step 4 fails until the address is right.
-  on new "$(recipe late-address)"
+  on_machine new "$(recipe late-address)"
   replace_certificate new
   trust new web1
   trust new web2
-  exits_with 1 on new "$(quoted 'CHANGING SERVERS' 'systemctl start')"
+  exits_with 1 on_machine new "$(quoted 'CHANGING SERVERS' 'systemctl start')"
   start_new_server
 
   # Step 5.
   point_at new web1
-  matches "$(on web1 "$(quoted 'CHANGING SERVERS' 'rlock --list')")" '^before +ok '
-  on web1 'systemctl restart mailer'
+  matches "$(on_machine web1 "$(quoted 'CHANGING SERVERS' 'rlock --list')")" '^before +ok '
+  on_machine web1 'systemctl restart mailer'
   eventually leaders_are web1
   cannot_run web2 69 'Connection refused'
   point_at new web2
@@ -258,16 +258,16 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   guest machine reboot new
   is "$(yearly web2 before)" ''
   is "$(yearly web1 after)" ''
-  is "$(on web2 'rlock --runs before --json')" "$history"
-  exits_with 75 on web2 'rlock -k nightly --every 365d --force true'
+  is "$(on_machine web2 'rlock --runs before --json')" "$history"
+  exits_with 75 on_machine web2 'rlock -k nightly --every 365d --force true'
 
   # The way back.
-  on new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
-  on web1 'systemctl stop mailer'
-  on web2 'systemctl stop mailer'
-  on server "$(recipe move-back)"
+  on_machine new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
+  on_machine web1 'systemctl stop mailer'
+  on_machine web2 'systemctl stop mailer'
+  on_machine server "$(recipe move-back)"
   point_at server web1
-  on web1 'systemctl restart mailer'
+  on_machine web1 'systemctl restart mailer'
   eventually leaders_are web1
   cannot_run web2 69 'Connection refused'
   point_at server web2
@@ -275,30 +275,30 @@ point_at() { on "$2" "sed -i 's/10\.0\.0\.[56]/${ADDRESS[$1]}/' /etc/rlock.conf"
   guest machine reboot server
   is "$(yearly web2 before)" ''
   is "$(yearly web2 after)" ran
-  exits_with 75 on web2 'rlock -k nightly --every 365d --force true'
+  exits_with 75 on_machine web2 'rlock -k nightly --every 365d --force true'
 }
 
 @test "a running job survives a move that fails for lack of space, and the way back" {
   start_long_job web1
-  on server 'mount -t tmpfs -o size=4k tmpfs /root'
-  exits_with 2 on server "$(recipe move-pack)"
+  on_machine server 'mount -t tmpfs -o size=4k tmpfs /root'
+  exits_with 2 on_machine server "$(recipe move-pack)"
   cannot_run web2 69 'Connection refused'
 
-  on server "$(recipe move-back)"
-  exits_with 75 on web2 'rlock -n -k job:web1 true'
+  on_machine server "$(recipe move-back)"
+  exits_with 75 on_machine web2 'rlock -n -k job:web1 true'
   eventually is_connected web1 6379
   finish_long_job web1
 }
 
 # bring_archive, finish_move: the steps of a move before and after the unpacking.
 bring_archive() {
-  is "$(on new "$(quoted 'CHANGING SERVERS' 'redis-cli INFO') | tr -d '\r'")" '# Keyspace'
-  prints_ok on server "$(recipe move-pack)"
+  is "$(on_machine new "$(quoted 'CHANGING SERVERS' 'redis-cli INFO') | tr -d '\r'")" '# Keyspace'
+  prints_ok on_machine server "$(recipe move-pack)"
   copy server /root/redis.tar new
 }
 
 finish_move() {
-  on new "$(recipe late-address)"
+  on_machine new "$(recipe late-address)"
   start_new_server
   point_at new web1
 }
@@ -309,53 +309,53 @@ finish_move() {
   start_mailer web1
   eventually leaders_are web1
   create_server new
-  on web1 'systemctl stop mailer'
+  on_machine web1 'systemctl stop mailer'
   bring_archive
-  prints_ok on new "$(recipe move-unpack)"
+  prints_ok on_machine new "$(recipe move-unpack)"
   finish_move
-  exits_with 1 on web1 'rlock --status leader:mailer'
+  exits_with 1 on_machine web1 'rlock --status leader:mailer'
 
-  on web2 'systemd-run -q --unit job --same-dir rlock -k report --every 365d -w 6h touch repeated'
+  on_machine web2 'systemd-run -q --unit job --same-dir rlock -k report --every 365d -w 6h touch repeated'
   is "$(yearly web1 report)" ran
 
-  on new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
-  try on web2 "$list"
+  on_machine new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
+  try on_machine web2 "$list"
   matches "$output" '^[0-9]+ .*rlock -k report '
-  on web2 "kill ${output%% *}"
-  eventually exits_with 1 on web2 "$list"
-  on server "$(recipe move-back)"
+  on_machine web2 "kill ${output%% *}"
+  eventually exits_with 1 on_machine web2 "$list"
+  on_machine server "$(recipe move-back)"
   can_run web2
-  on web2 'test ! -e repeated'
+  on_machine web2 'test ! -e repeated'
 }
 
 reinstall_new_server() {
-  on new "$(recipe move-reset) <<<y"
-  on new 'dpkg -i /opt/redis-*.deb'
+  on_machine new "$(recipe move-reset) <<<y"
+  on_machine new 'dpkg -i /opt/redis-*.deb'
 }
 
 @test "a move can be repeated after a full disk on the new server, and after the way back" {
   is "$(yearly web1 first)" ran
   create_server new
   bring_archive
-  on new 'mount -t tmpfs -o size=4k tmpfs /etc/redis'
-  exits_with 2 on new "$(recipe move-unpack)"
-  on new 'umount /etc/redis'
-  exits_with 1 on new "$(recipe move-unpack)"
+  on_machine new 'mount -t tmpfs -o size=4k tmpfs /etc/redis'
+  exits_with 2 on_machine new "$(recipe move-unpack)"
+  on_machine new 'umount /etc/redis'
+  exits_with 1 on_machine new "$(recipe move-unpack)"
 
   reinstall_new_server
   bring_archive
-  prints_ok on new "$(recipe move-unpack)"
+  prints_ok on_machine new "$(recipe move-unpack)"
   finish_move
   is "$(yearly web1 first)" ''
 
-  on new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
-  on server "$(recipe move-back)"
+  on_machine new "$(quoted 'CHANGING SERVERS' 'systemctl mask')"
+  on_machine server "$(recipe move-back)"
   point_at server web1
   is "$(yearly web1 second)" ran
 
   reinstall_new_server
   bring_archive
-  prints_ok on new "$(recipe move-unpack)"
+  prints_ok on_machine new "$(recipe move-unpack)"
   finish_move
   guest machine reboot new
   is "$(yearly web1 first)" ''
@@ -369,22 +369,22 @@ reinstall_new_server() {
 
   # Without step 1, step 2 fails.
   exits_with 1 enable_tls
-  on server "sed -i /^tls-/d $CONF"
+  on_machine server "sed -i /^tls-/d $CONF"
   restart_server
-  on server 'grep -r "Failed to load certificate" /var/log/redis'
+  on_machine server 'grep -r "Failed to load certificate" /var/log/redis'
 
   # Steps 1 and 2.  A second pass keeps the key.
   prints_ok create_certificate server
-  is "$(on server 'stat -c "%a %U" /etc/redis/tls.key')" '600 redis'
-  sums=$(on server 'cksum /etc/redis/tls.*')
+  is "$(on_machine server 'stat -c "%a %U" /etc/redis/tls.key')" '600 redis'
+  sums=$(on_machine server 'cksum /etc/redis/tls.*')
   exits_with 1 create_certificate server
-  is "$(on server 'cksum /etc/redis/tls.*')" "$sums"
+  is "$(on_machine server 'cksum /etc/redis/tls.*')" "$sums"
   enable_tls
 
   # Step 3.  Both ports have the same locks.
   switch_to_tls web1
-  exits_with 75 on web1 'rlock -n -k job:web1 true'
-  exits_with 75 on web2 'rlock -n -k job:web1 true'
+  exits_with 75 on_machine web1 'rlock -n -k job:web1 true'
+  exits_with 75 on_machine web2 'rlock -n -k job:web1 true'
   eventually is_connected web1 6379
 
   # Step 4.
@@ -396,7 +396,7 @@ reinstall_new_server() {
   # The renewal.
   start_long_job web1
   start_long_job web2
-  matches "$(on server "$(quoted TLS 'openssl x509')")" "^notAfter=.* $(guest date -ud '3650 days' +%Y) GMT"
+  matches "$(on_machine server "$(quoted TLS 'openssl x509')")" "^notAfter=.* $(guest date -ud '3650 days' +%Y) GMT"
   replace_certificate server
   trust server web1
   can_run web1
@@ -410,7 +410,7 @@ reinstall_new_server() {
 
   # A renewal with a mistyped address, and its way back.
   rename_certificate server tls old
-  prints_ok on server "$(recipe tls-certificate | sed s/10.0.0.5/10.0.0.55/)"
+  prints_ok on_machine server "$(recipe tls-certificate | sed s/10.0.0.5/10.0.0.55/)"
   trust server web1
   restart_server
   cannot_run web1 69 certificate
@@ -419,7 +419,7 @@ reinstall_new_server() {
   can_run web1
 
   # The renewal of a certificate that has expired.
-  on server 'cd /etc/redis && openssl x509 -in tls.crt -key tls.key -days 0 -out short && cp short tls.crt'
+  on_machine server 'cd /etc/redis && openssl x509 -in tls.crt -key tls.key -days 0 -out short && cp short tls.crt'
   copy server /etc/redis/tls.crt web1 /etc/rlock.crt
   restart_server
   cannot_run web1 69 expired
@@ -438,7 +438,7 @@ reinstall_new_server() {
 
   create_user
   copy server /etc/rlock.jobs.pw web1
-  on web1 "sed -i 's|//|&jobs@|; s|/etc/rlock.password|/etc/rlock.jobs.pw|' /etc/rlock.conf"
+  on_machine web1 "sed -i 's|//|&jobs@|; s|/etc/rlock.password|/etc/rlock.jobs.pw|' /etc/rlock.conf"
   tls=$(quoted 'USERS AND PERMISSIONS' '-u rediss')
   check=$(recipe check-setup | sed "s|-u redis://HOST|$tls|; s/HOST/${ADDRESS[server]}/")
   matches "$(admin web1 "$check")" 'safe for locks'
@@ -450,16 +450,16 @@ reinstall_new_server() {
 # start_jobs_with FILE: web1's job mounts this password file, as a container does.  On web2, the file
 # becomes a link, whose target the job reads.  web1 keeps a copy of the password in `first`.
 start_jobs_with() {
-  on web1 "cp $1 first"
+  on_machine web1 "cp $1 first"
   start_long_job web1 '--password-file /run/mounted' "-p BindReadOnlyPaths=$1:/run/mounted"
-  on web2 "mv $1 /srv/target && ln -s /srv/target $1"
+  on_machine web2 "mv $1 /srv/target && ln -s /srv/target $1"
   start_long_job web2 '--password-file /srv/target'
 }
 
 # switch_password HOST RECIPE
 switch_password() {
   copy server /etc/rlock.new "$1"
-  on "$1" "$(recipe "$2")"
+  on_machine "$1" "$(recipe "$2")"
 }
 
 # rotation_outlasts_reboot USER FILE
@@ -467,10 +467,10 @@ rotation_outlasts_reboot() {
   local host
   guest machine reboot server
   for host in web1 web2; do
-    on $host 'rm /etc/rlock.new'
+    on_machine $host 'rm /etc/rlock.new'
     eventually is_connected $host 6379 "$1"
     finish_long_job $host
-    is "$(on $host "stat -Lc '%a %G %s' $2")" '640 rlock 33'
+    is "$(on_machine $host "stat -Lc '%a %G %s' $2")" '640 rlock 33'
   done
   cannot_run web1 77 WRONGPASS '--password-file first'
 }
@@ -491,8 +491,8 @@ rotation_outlasts_reboot() {
   can_run web2
 
   # Steps 4 and 5.
-  new=$(on server 'cat /etc/rlock.new')
-  on server "sed -i 's/^requirepass .*/requirepass $new/' $CONF"
+  new=$(on_machine server 'cat /etc/rlock.new')
+  on_machine server "sed -i 's/^requirepass .*/requirepass $new/' $CONF"
   prints_ok admin server "$(recipe set-server-password)"
   PASSWORD=$new
   cannot_run web2 77 WRONGPASS
@@ -523,7 +523,7 @@ rotation_outlasts_reboot() {
 
   # Step 5.
   prints_ok admin server "$(recipe save-user)"
-  on server "$(quoted PASSWORDS 'cp ')"
+  on_machine server "$(quoted PASSWORDS 'cp ')"
   is "$(admin server "$(quoted PASSWORDS 'redis-cli CLIENT KILL USER jobs')")" 2
   rotation_outlasts_reboot jobs /etc/rlock.jobs.pw
 
@@ -541,15 +541,15 @@ install_backup() {
     append "$1" "$UNITS/backup.service"
   printf '%s\n' '#!/bin/sh' 'echo "$RLOCK_KEY" >>/root/ran; exit "$(cat /root/end)"' |
     append "$1" /usr/bin/backup
-  on "$1" 'chmod +x /usr/bin/backup && touch ran && mkfifo end'
+  on_machine "$1" 'chmod +x /usr/bin/backup && touch ran && mkfifo end'
 }
 
-start_backup() { on "$1" 'systemctl start --no-block backup'; }
-backups_are() { is "$({ on web1 'cat ran' && on web2 'cat ran'; } | xargs)" "$1"; }
+start_backup() { on_machine "$1" 'systemctl start --no-block backup'; }
+backups_are() { is "$({ on_machine web1 'cat ran' && on_machine web2 'cat ran'; } | xargs)" "$1"; }
 
 # end_backup HOST STATUS STATE
 end_backup() {
-  on "$1" "echo $2 >end"
+  on_machine "$1" "echo $2 >end"
   eventually unit_has "$1" backup ActiveState "$3"
 }
 
@@ -561,13 +561,13 @@ end_backup() {
   start_backup web1
   eventually backups_are backup:web1
   start_backup web2
-  eventually on web1 'rlock --status repo | grep web2'
+  eventually on_machine web1 'rlock --status repo | grep web2'
   backups_are backup:web1
   end_backup web1 0 inactive
   end_backup web2 4 failed
 
   # Only the host that has failed repeats the job.
-  on web1 'systemctl start backup'
+  on_machine web1 'systemctl start backup'
   start_backup web2
   end_backup web2 0 inactive
   backups_are 'backup:web1 backup:web2 backup:web2'
@@ -577,8 +577,8 @@ end_backup() {
   start_backup web1
   end_backup web1 0 inactive
   guest date -us 08:30
-  exits_with 1 on web1 'rlock --overdue'
+  exits_with 1 on_machine web1 'rlock --overdue'
   is "$(grep -o 'backup:web.' <<<"$output")" backup:web2
-  on web1 "$(recipe retire | sed s/nightly/backup:web2/g)"
-  on web1 'rlock --overdue'
+  on_machine web1 "$(recipe retire | sed s/nightly/backup:web2/g)"
+  on_machine web1 'rlock --overdue'
 }
