@@ -116,7 +116,7 @@ if ! type -P redis-server >/dev/null && ! type -P valkey-server >/dev/null; then
   server=$(type -P redis-check-rdb) || fail 'neither Redis nor Valkey is installed (run: make deps)' 69
   ln -s "$server" bin/redis-server
 fi
-# A reservation takes Python, which `make deps` does not install.  The tests reserve no port this high.
+# A reservation takes a test program, which `make demo` does not build.  The tests reserve no port this high.
 # Another program may use the port, so there is a second try.
 start_server() { redis_start --tcp=$((27000 + RANDOM % 5000)); }
 start_server 2>/dev/null || start_server || exit 69

@@ -207,7 +207,7 @@ left_of() {
 
 # said FILE PATTERN: a line of the file matches (grep -E), now.
 said() {
-  grep -qE -e "$2" "$1" || { echo "$1 does not say '$2':"; cat "$1"; return 1; } >&2
+  has_line "$1" "$2" || { echo "$1 does not say '$2':"; cat "$1"; return 1; } >&2
 }
 
 # unsaid PATTERN FILE...: the files are there, and none of their lines matches.
@@ -217,7 +217,7 @@ unsaid() {
 }
 
 # is_empty FILE...: the files are there, and empty.
-is_empty() { unsaid '' "$@"; }
+is_empty() { [[ $# == 1 && -f $1 && ! -s $1 ]] || unsaid '' "$@"; }
 
 # ran N: so many commands have added a line to $T/ran.
 ran() {

@@ -91,7 +91,7 @@ kill_last() {
   redis_stop
   port=$(BATS_ROOT_PID=$PID reserve_port)
   is_reserved "$port"
-  keeper=$(pgrep -xf "tail --pid=$PID -f /dev/null")
+  keeper=$(pgrep -xf "$RLOCK_BUILD/progs/hold_port $PID")
   wait_until "$WAIT_BOUND" _no_process
   kill_last
   wait_gone "$keeper"
@@ -107,7 +107,7 @@ passes_after_failure() {
       '@test "first" {' "$3" 'touch "$T/../damaged"; false' '}' '@test "second" {' '[ -e "$T/../damaged" ]' "$4" '}'
   } >"$T/shared.bats"
   try env -i PATH="${PATH#"$BATS_LIBEXEC":}" RLOCK="$RLOCK" RLOCK_CONFIG=/dev/null RLOCK_PROGS="$RLOCK_PROGS" \
-    timeout 120 bats --tap "$T/shared.bats" 3>&-
+    RLOCK_BUILD="$RLOCK_BUILD" timeout 120 bats --tap "$T/shared.bats" 3>&-
   is "$(grep -E '^(not )?ok' <<<"$output" | xargs)" 'not ok 1 first ok 2 second'
 }
 

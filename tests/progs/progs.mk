@@ -7,8 +7,8 @@ $(WITH_MODULES): $(B)/progs/%: tests/progs/%.c $(B)/librlock.a $(B)/flags
 	$(call show,CC)
 	$(Q)$(COMPILE) $(DEPEND) $(RLOCK_LDFLAGS) $(LDFLAGS) -o $@ $< $(B)/librlock.a $(LIBS)
 
-# It has no sanitizers, since it has to start quickly.
-$(B)/progs/ask: tests/progs/ask.c $(B)/flags
+# These have no sanitizers, since they have to start quickly.
+$(B)/progs/ask $(B)/progs/hold_port: $(B)/progs/%: tests/progs/%.c $(B)/flags
 	@mkdir -p $(@D)
 	$(call show,CC)
 	$(Q)$(filter-out $(SANITIZE),$(COMPILE)) $(LDFLAGS) -o $@ $< $(HIREDIS_LIBS)

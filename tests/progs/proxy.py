@@ -5,7 +5,7 @@
     proxy.py --listen ADDRESS --to ADDRESS --dir DIR
 
 An ADDRESS is a socket's path, HOST:PORT or [HOST]:PORT, with a port from
-ports.py.  DIR gets: ctl, a FIFO that takes one command a line; ack, a FIFO that
+hold_port.  DIR gets: ctl, a FIFO that takes one command a line; ack, a FIFO that
 gives one line for each ("ok", a number, or what was wrong); pid; and last of
 all `port`, which says that the proxy listens ("0" for a path).  tests/lib/net.bash
 has a wrapper for bats.  It ends when it gets TERM, when DIR is gone, or when the
