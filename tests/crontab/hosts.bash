@@ -35,7 +35,8 @@ program_on() { # HOST PATH TEXT
 }
 
 # libfaketime names files in /dev/shm after process IDs, which repeat in each namespace.  A program
-# fails to start if it finds such a file of another process.
+# fails to start if it finds such a file of another process.  Cron would find the rlock of the machine's
+# own package before that of the host.
 ENTER='
   mount -t tmpfs -o mode=755 none /run
   mount -t tmpfs -o mode=1777 none /dev/shm
@@ -44,6 +45,7 @@ ENTER='
   for pair in bin:/usr/local/bin spool:/var/spool/cron etc:/etc mnt:/mnt opt:/opt; do
     mount --no-canonicalize --bind "$0/${pair%:*}" "${pair#*:}"
   done
+  [ ! -e /usr/bin/rlock ] || mount --bind /dev/null /usr/bin/rlock
   cd /run/shared
   exec env -i PATH=/usr/local/bin:/usr/bin:/bin HOME=/run/shared LC_ALL=C.UTF-8 "$@"'
 

@@ -39,6 +39,15 @@ tests() {
   tests '0 2 passed, 0 failed'
 }
 
+@test "the tests inherit none of the directories of make install" {
+  local settings
+  mapfile -t settings < <(sed -nE 's,^(PREFIX|[A-Z]+DIR) +\?=.*,\1=/elsewhere,p' "$RLOCK_TESTS/../Makefile")
+  [[ ${settings[*]} == PREFIX=*' BINDIR='* ]]
+  export DESTDIR=/elsewhere "${settings[@]}"
+  echo 'echo 1..1; if env | grep =/elsewhere; then echo not ok 1; else echo ok 1; fi' >tests/lock/install.bats
+  tests '0 2 passed, 0 failed'
+}
+
 @test "the tests have no controlling terminal, even if make check has one" {
   echo 'echo 1..1; if (: </dev/tty) 2>/dev/null; then echo not ok 1; else echo ok 1; fi' >tests/lock/tty.bats
   run env PATH="$T/bin:$PATH" RLOCK_BUILD="$T" python3 -I -S -c 'import pty, sys; pty.spawn(sys.argv[1:])' \

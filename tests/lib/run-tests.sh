@@ -38,6 +38,8 @@ unset RLOCK_KEY RLOCK_TOKEN RLOCK_FENCE RLOCK_SLOT RLOCK_SHARD
 export RLOCK_CONFIG=/dev/null
 # Nor are the flags of a make that runs them: some run make themselves.
 unset MAKEFLAGS MFLAGS MAKELEVEL MAKEOVERRIDES B SAN CFLAGS WERROR
+# With these, a test of `make install` would write to the machine's own directories.
+unset DESTDIR PREFIX BINDIR MANDIR DATADIR TMPFILESDIR BASHCOMPDIR ZSHCOMPDIR FISHCOMPDIR
 # These change what rlock or a shell prints.  A test that is about one of them sets it.
 unset CI NO_COLOR COLUMNS LINES TZ CRON_TZ CDPATH BASH_ENV ENV POSIXLY_CORRECT
 export TERM=xterm

@@ -43,7 +43,7 @@ play() {
   mv "$T/a/bin/rlock" "$T/a/opt"
   DIRECTORY=/opt play a
   is "$status" 0
-  [[ $output == *"$warning"* || -x /usr/bin/rlock ]]
+  [[ $output == *"$warning"* ]]
 }
 
 @test "Ansible installs exactly what rlock writes, changes it only once, and keeps it after a wrong line" {
