@@ -29,14 +29,14 @@ find_release() {
     diff new <("$OLD" -q --crontab jobs)
     shell=/bin/sh count=$((count + 1))
   done < <(sed -nE 's/^ *(SHELL=\S*|[0-9*].* \((rlock -k .*|every host)\) .*)$/\1/p' "$BUILT/$PREVIOUS"/{README.md,man/*.md})
-  is "$count" 16
+  is "$count" 21
 }
 
-@test "a line that only the previous release converts can still be registered and run" {
-  local jobs=("PATH=$JOB_PATH" "$DAILY $(mark) false; echo ran >ran & wait")
-  find_release
-  not convert "${jobs[1]}"
-  printf '%s\n' "${jobs[@]}" | "$OLD" -q --crontab - >./crontab
+# An installed crontab is not converted again at an upgrade.
+@test "an installed line whose command --crontab now refuses can still be registered and run" {
+  local command='false; echo ran >ran & wait'
+  not convert "$DAILY $(mark) $command"
+  convert "$DAILY $(mark) COMMAND" | sed "s/COMMAND/${command//&/\\&}/" >./crontab
 
   said <("${ON[@]}" rlock --register crontab 2>&1) "^$K: due at [^,]*$"
   "${ON[@]}" rlock --run-now "$K"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The yield, next to hosts with the previous release, which neither yield nor record themselves.
+# The yield, next to hosts with the previous release.
 
 load releases
 load ../lock/yield
@@ -14,19 +14,22 @@ setup() {
 
 teardown() { rlock_teardown; }
 
-@test "a host does not yield if all others have the previous release" {
+@test "a host yields to one with the previous release, which then goes first" {
   has_failed_on bad
   PROGRAM=$OLD try rl_on old --every 2h false
   is "$status" 75
-  starts_at_once rl_on bad
-}
-
-@test "a host with the previous release can go first" {
-  has_failed_on bad good
   yields
   PROGRAM=$OLD rl_on old "${JOB[@]}" -c "$WORK"
   yield_ends 0
   ran_on old
+}
+
+@test "a host with the previous release yields to one with this version" {
+  has_failed_on bad good
+  RLOCK=$OLD yields
+  rl_on good "${JOB[@]}" -c "$WORK"
+  yield_ends 0
+  ran_on good
 }
 
 @test "a host yields for a failure from before its upgrade" {
