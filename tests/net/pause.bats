@@ -52,7 +52,7 @@ pause_and_wait() {
   cluster_start --cluster-node-timeout 120000
   add_jobs a b c d
   hold_as a "${JOB[@]}"
-  pause_and_wait '*'
+  pause_and_wait '*' -w 5m # on a busy machine, the move can outlast --connect-timeout
   for i in 1 2 3; do
     said <(r_node "$i" keys '*') '^rlock:pause:'
   done
@@ -74,6 +74,31 @@ pause_and_wait() {
   try "$RLOCK" --resume -u "redis://127.0.0.1:$(port 4)" '*'
   is "$status $(paused)" '0 '
   add_jobs a b c d "$K"
+}
+
+@test "a move that outlasts --connect-timeout ends --pause with 69 and keeps the pause, unless -w outlasts the move" {
+  local patient move
+  cluster_start --cluster-node-timeout 120000
+  hold_as a "${JOB[@]}" -t 1h
+  pause_and_wait "$K" --note patient -w 5m --connect-timeout 1
+  patient=$PAUSER
+  mv "$T/err" "$T/patient.err"
+  pause_and_wait "$K"
+
+  move=("$(slot "$L")" "$(owner "$(slot "$L")")")
+  move+=($((move[1] % 3 + 1)))
+  migrate_begin "${move[@]}"
+  migrate_keys "${move[@]}"
+  ended "$PAUSER"
+  is "$status" 69
+  said "$T/err" TRYAGAIN
+  said "$T/err" '^rlock: the jobs stay paused, but a run may not have ended yet$'
+
+  migrate_end "${move[@]}"
+  alive "$patient"
+  finish a
+  ended "$patient"
+  is "$status $(paused)" "0 $K $K"
 }
 
 @test "in a cluster, --pause names a run by hand on any primary, but not its own outer run" {
