@@ -5,11 +5,14 @@
 load ../lib/rlock
 load docs
 
+setup() { trace_failures_only; }
+
 # anchors FILE: those that GitHub gives to its headings.
 anchors() { sed -n '/^```/,/^```/d; s/^##* //p' "$1" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-'; }
 
 @test "each link in the documents leads to a file, and to a heading in it" {
   local document link file count=0
+  local -A anchors_of
   for document in "$RLOCK_TESTS"/../{.,man,src,src/*,tests,tests/*}/*.md; do
     [ -e "$document" ] || continue
     while read -r link; do
@@ -17,7 +20,9 @@ anchors() { sed -n '/^```/,/^```/d; s/^##* //p' "$1" | tr 'A-Z ' 'a-z-' | tr -cd
       file=${document%/*}/${link%#*} count=$((count + 1))
       [[ $link != '#'* ]] || file=$document
       [ -e "$file" ]
-      [[ $link != *'#'* ]] || anchors "$file" | grep -x -e "${link#*#}" >/dev/null
+      [[ $link == *'#'* ]] || continue
+      : "${anchors_of[$file]:=$(anchors "$file")}"
+      [[ $'\n'${anchors_of[$file]}$'\n' == *$'\n'"${link#*#}"$'\n'* ]]
     done < <(grep -oE '\]\([^):]+\)' "$document" | tr -d ']()' | sort -u)
   done
   between 200 "$count" 1000
