@@ -26,7 +26,7 @@ start_isolated_servers() {
 
   printf '%s\n' "requirepass $PW" 'sentinel monitor main 127.0.0.1 6379 1' "sentinel auth-pass main $PW" >"$T/conf"
   bg "${INSIDE[@]}" "$SERVER" "$T/conf" --sentinel >"$T/sentinel.log"
-  wait_line "$T/sentinel.log" '+monitor'
+  wait_line "$T/sentinel.log" '\+monitor'
   cp "$CERTS/ca.crt" "$T/ca"
   echo "$PW" >"$T/pw"
 }
