@@ -33,6 +33,19 @@ tests() {
   [[ $output == *'shaky.bats'*'at first'* ]]
 }
 
+@test "the count names each failed test, and each file that has ended early" {
+  echo "${FAILS/not ok 1/not ok 1 it works}" >tests/lock/bad-one.bats
+  echo 'echo 1..3; echo ok 1' >tests/lock/short.bats
+  echo 'exit 3' >tests/lock/silent.bats
+  tests '1 2 passed, 4 failed'
+  diff <(sort tap/summary) - <<'END'
+2 passed, 4 failed
+failed: lock/bad-one.bats: 1 it works
+failed: lock/short.bats: 2 of its tests have no result
+failed: lock/silent.bats: it has ended with status 3 after 0 tests
+END
+}
+
 @test "the tests inherit no ignored signal" {
   echo 'echo 1..1; if grep -q "SigIgn.*[1-9a-f].\?.\?.\?$" /proc/self/status; then echo not ok 1; else echo ok 1; fi' >tests/lock/hup.bats
   trap '' HUP USR2
@@ -164,11 +177,21 @@ built_for() {
   [[ $(built_for 'lock docs') == *' progs/periods '* ]]
 }
 
-@test "the workflow runs each part of .ci/run, which refuses any other name" {
-  local parts
-  parts=$(sed -n 's/^ *part: \[\(.*\)\]$/\1/p' "$RLOCK_TESTS/../.github/workflows/test.yml" | tr -d ,)
-  run "$RLOCK_TESTS/../.ci/run" chek
-  [[ "$status $output" == "64 ci: no such part: chek (the parts: $parts)" ]]
+# files_of VARIABLE: prints the test files in this list of tests.mk, one a line.
+files_of() {
+  make -s -C "$RLOCK_TESTS/.." --eval "files: ; @printf '%s\\n' \$(call test-files,\$($1))" files | sort
+}
+
+@test "make sanitize and make check-rest run each file of make check-all once" {
+  diff <(files_of ALL_PARTS) <({ files_of SANITIZED_PARTS; files_of REST_PARTS; } | grep -v ^chaos/ | sort)
+  files_of ALL_PARTS | grep -x lock/queue.bats
+}
+
+@test "a file in which the sanitizers skip a test also runs without them" {
+  cd "$RLOCK_TESTS"
+  grep -lE 'skip .the sanitizers|skip .sanitizers' -- */*.bats | sort >"$T/skipping"
+  grep -x run/front.bats "$T/skipping"
+  [[ ! $({ files_of CHECK_PARTS; files_of REST_PARTS; } | sort | comm -23 "$T/skipping" -) ]]
 }
 
 # files_at_a_time PROCESSORS [MAKE ARGUMENTS...]
@@ -181,7 +204,7 @@ files_at_a_time() {
 }
 
 @test "make check runs at most 16 files at a time, unless JOBS asks for more" {
-  [[ $(files_at_a_time 2) == 8 ]]
+  [[ $(files_at_a_time 2) == 12 ]]
   [[ $(files_at_a_time 96) == 16 ]]
   [[ $(files_at_a_time 96 JOBS=40) == 40 ]]
 }
@@ -193,10 +216,10 @@ files_at_a_time() {
   echo 100000 >cgroups/cpu/cpu.cfs_period_us
   [[ $(files_at_a_time 96) == 16 ]]
   echo 150000 100000 >cgroups/cpu.max
-  [[ $(files_at_a_time 96) == 8 ]]
-  [[ $(files_at_a_time 1) == 4 ]]
+  [[ $(files_at_a_time 96) == 12 ]]
+  [[ $(files_at_a_time 1) == 6 ]]
   echo 50000 >cgroups/cpu/cpu.cfs_quota_us
-  [[ $(files_at_a_time 96) == 4 ]]
+  [[ $(files_at_a_time 96) == 6 ]]
 }
 
 @test "make check-packages builds in parallel, and shares the jobs of a make -j" {

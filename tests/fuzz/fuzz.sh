@@ -1,5 +1,6 @@
 #!/bin/bash
-# fuzz.sh: run each fuzz target FUZZ_RUNS times (100,000), on its corpus first.
+# fuzz.sh: run each fuzz target FUZZ_RUNS times (100,000), on its corpus first.  With
+# FUZZ_RUNS=0, it only replays the corpus, so the result is always the same.
 #
 # Environment: RLOCK_BUILD (the targets are in $RLOCK_BUILD/fuzz), FUZZ_RUNS, JOBS
 # (how many targets run at a time), SEED (random by default),
@@ -19,8 +20,8 @@ fuzz() { # NAME
   [[ -e $here/$1.dict ]] && flags+=(-dict="$here/$1.dict")
   mkdir -p "$work"
   # The corpus alone, whole: a fixed fault is there for good.
-  "$folder/$1" -runs=0 "${flags[@]}" "$corpus" &&
-    "$folder/$1" -runs="$runs" "${flags[@]}" "$work" "$corpus"
+  "$folder/$1" -runs=0 "${flags[@]}" "$corpus" || return
+  ((runs == 0)) || "$folder/$1" -runs="$runs" "${flags[@]}" "$work" "$corpus"
 }
 
 # The jobs that a script starts ignore Ctrl-C, but libFuzzer sets its own handler.  Each job writes

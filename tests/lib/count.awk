@@ -3,12 +3,26 @@
 # matches -v allowed (an ERE) may be.
 #
 # Tests that were planned and not seen count as failed, as does a file that
-# ends badly without a failed test.
+# ends badly without a failed test.  Each failure gets a line.
+
+# The TAP of lock/queue.bats is in lock-queue.bats.tap.
+function report(word, text,    name) {
+  name = file
+  gsub(/^.*\/|\.tap$/, "", name)
+  sub(/-/, "/", name)
+  print word ": " name ": " text
+}
 
 function close_file() {
   if (file == "") return
-  if (planned > seen) { missing = planned - seen; failures += missing }
-  if (!planned_known || (code != 0 && failures == 0)) failures++
+  if (planned > seen) {
+    failures += planned - seen
+    report("failed", planned - seen " of its tests have no result")
+  }
+  if (!planned_known || (code != 0 && failures == 0)) {
+    failures++
+    report("failed", "it has ended with status " code " after " seen " tests")
+  }
   failed += failures
 }
 
@@ -22,10 +36,12 @@ FNR == 1 {
 
 /^(not )?ok( |$)/ {
   seen++
-  if (/^not ok/) failures++
-  else if (tolower($0) ~ /# *skip/) {
+  if (/^not ok/) {
+    failures++
+    report("failed", substr($0, 8))
+  } else if (tolower($0) ~ /# *skip/) {
     skipped++
-    if (strict && !(allowed && $0 ~ allowed)) { failures++; print "skipped: " file ": " $0 }
+    if (strict && !(allowed && $0 ~ allowed)) { failures++; report("skipped", substr($0, 4)) }
   } else passed++
 }
 

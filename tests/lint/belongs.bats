@@ -33,7 +33,41 @@ picks() { # TESTS FILE...
   picks x/two.bats tests/x/two.bats
   picks x/b.bats tests/lib/inner.bash
   picks '' tests/slow/long.bats
-  said err '^quick: tests/slow/long.bats: no test of make check$'
+  said err '^quick: tests/slow/long.bats: no quick test$'
+}
+
+@test "quick names each release step of the changed files once, and such a step does not count as a test" {
+  printf '%s\n' 'src/a/one*: @packages @fuzz' 'src/a/*: @fuzz' >>tests/belongs.txt
+  picks x/all.bats src/a/one.c
+  picks 'quick: this change also needs these release steps: .ci/run fuzz packages' --release src/a/{one,two}.c
+  picks '' --release src/b/three.c
+
+  sed -i 's,x/b\*,@chaos,' tests/belongs.txt
+  belongs --check
+  said out 'src/b/three.c belongs to no test'
+}
+
+# edit_picks WANTED FILE SED-SCRIPT: changed.sh prints this after the edit.
+edit_picks() {
+  sed -i "$3" "$2"
+  is "$(bash "$RLOCK_TESTS/lint/changed.sh" HEAD | xargs)" "$1"
+  git checkout -q "$2"
+}
+
+@test "a page counts as having new blocks after an edit of an example, but not after one of its prose" {
+  local word
+  mkdir man
+  printf '%s\n' prose '.Dl one' '.\" recipe two' .Bd three .Ed '.Ql four' prose >man/a.7
+  printf '%s\n' prose '    one' '```sh' two '```' prose >README.md
+  export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
+  git init -q
+  git add .
+  git -c user.name=t -c user.email=t@localhost commit -qm first
+
+  edit_picks man/a.7 man/a.7 s/prose/text/
+  edit_picks README.md README.md s/prose/text/
+  for word in one two three four; do edit_picks 'man/a.7 blocks/man/a.7' man/a.7 "s/$word/new/"; done
+  for word in one two; do edit_picks 'README.md blocks/README.md' README.md "s/$word/new/"; done
 }
 
 @test "a new directory, a new test file, and a pattern that matches nothing fail the check" {
@@ -46,6 +80,6 @@ picks() { # TESTS FILE...
   is "$status" 1
   said out 'src/c/two.c belongs to no test'
   said out 'no file matches src/a/two\*'
-  said out 'make check has no tests/x/all.bats'
+  said out 'make quick has no tests/x/all.bats'
   said out 'tests/x/new.bats is in no row'
 }

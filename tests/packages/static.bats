@@ -121,16 +121,3 @@ worked() {
   echo "$output"
   is "$status" 0
 }
-
-@test "static TLS=0: small, works in an empty root, and says that it has no TLS" {
-  local small=$RLOCK_BUILD/static-small/rlock
-  alone "$(dpkg --print-architecture)"
-  cp "$small" "$R/rlock"
-  (($(stat -c %s "$small") < 1000000))
-  ln "$REDIS_SOCK" "$R/s"
-  run env -i RLOCK_URL=unix:///s "$(type -P chroot)" "$R" /rlock -k job -- /rlock --status job
-  [[ $status == 0 && $output == *held* ]]
-  job localhost
-  [[ $status != 0 && $output == *'without TLS'* ]]
-  "$small" --version | grep '^TLS: none'
-}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The cases of alerts.yml, in Prometheus 3.  See alert_cases.bats.
+# The cases of docs/alerts.yml, in Prometheus 3.  See cases.bats.
 # bats file_tags=long
 
 load ../lib/rlock

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The cases of alerts.yml, in the system's Prometheus.  They take minutes of processor time, so each
+# The cases of docs/alerts.yml, in the system's Prometheus.  They take minutes of processor time, so each
 # version of Prometheus has a file, and thus a time limit, of its own.
 # bats file_tags=long
 
