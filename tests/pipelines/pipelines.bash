@@ -33,14 +33,22 @@ program() { # FILE TEXT
   chmod 755 "$1"
 }
 
-# hide_program: takes rlock out of the PATH, even one that is installed.
+# hide_program: takes rlock out of the PATH.  A directory with an installed one is replaced by links to
+# its other programs.
 hide_program() {
-  local entry entries
+  local entry entries links path=''
   IFS=: read -ra entries <<<"$PATH"
   rm "$T/bin/rlock"
   for entry in "${entries[@]}"; do
-    [[ ! -e $entry/rlock ]] || skip "rlock is installed in $entry"
+    if [[ -e $entry/rlock ]]; then
+      links=$(mktemp -d "$T/path.XXXXXX")
+      ln -s "$entry"/* "$links"
+      rm "$links/rlock"
+      entry=$links
+    fi
+    path+=:$entry
   done
+  PATH=${path#:}
 }
 
 # serve_releases [CERTIFICATE KEY]: starts releases.py, and sets GITHUB_SERVER_URL to it, PROXY to
