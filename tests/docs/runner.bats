@@ -187,9 +187,9 @@ files_of() {
   files_of ALL_PARTS | grep -x lock/queue.bats
 }
 
-@test "a file in which the sanitizers skip a test also runs without them" {
+@test "a file in which the sanitizers skip a test or a check also runs without them" {
   cd "$RLOCK_TESTS"
-  grep -lE 'skip .the sanitizers|skip .sanitizers' -- */*.bats | sort >"$T/skipping"
+  grep -l 'RLOCK_SANITIZ[E]' -- */*.bats | sort >"$T/skipping"
   grep -x run/front.bats "$T/skipping"
   [[ ! $({ files_of CHECK_PARTS; files_of REST_PARTS; } | sort | comm -23 "$T/skipping" -) ]]
 }

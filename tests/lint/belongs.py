@@ -76,7 +76,7 @@ def print_release_parts(rows: list[Row], changed: tuple[str, ...]) -> None:
 
 def find_faults(rows, tests):
     sources = files_below(*SOURCES)
-    everything = sources | files_below('tests/', '.ci/') | set(os.listdir())
+    everything = sources | files_below('tests/', '.ci/', '.github/') | set(os.listdir())
     everything |= {'blocks/' + path for path in matching(['README.md', 'man/*.[1-9]'], everything)}
     for row in rows:
         yield from ('no file matches ' + p for p in row.files if not matching([p], everything))

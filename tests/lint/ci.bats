@@ -62,6 +62,15 @@ END
   is "$status ${lines[-1]}" '1 0 passed, 1 failed'
 }
 
+@test "a step fails the run even if its failure cannot be written down" {
+  local step
+  for step in lint check-musl; do
+    here bin/make "[ \"\$1\" != $step ] || { rm -r build/ci; exit 1; }"
+    try .ci/run lint musl
+    is "$step $status" "$step 1"
+  done
+}
+
 @test "a run that is stopped fails, and ends the steps beside it" {
   echo lint >hanging
   bg .ci/run lint >out

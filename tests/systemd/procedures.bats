@@ -75,7 +75,7 @@ exits_with() {
   is "$status" "$1"
 }
 
-# matches TEXT PATTERN: `said <(on ...)` would let two calls of the guest overlap.
+# matches TEXT PATTERN: `said <(on_machine ...)` would let two calls of the guest overlap.
 matches() {
   echo "$1" >"$BATS_TEST_TMPDIR/text"
   said "$BATS_TEST_TMPDIR/text" "$2"
