@@ -440,6 +440,7 @@ def main():
         if name.startswith("RLOCK_") and name not in (
                 "RLOCK_BUILD", "RLOCK_SANITIZE") or name == "REDISCLI_AUTH":
             del os.environ[name]
+    os.environ["RLOCK_CONFIG"] = "/dev/null"
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit(1))
     folder, figures = tempfile.mkdtemp(prefix="rlock.", dir="/tmp"), Figures()
