@@ -103,7 +103,7 @@ deps() {
 
 @test "deps-packages fetches the cross compiler without apt's lock, which only root could take" {
   local name
-  mkdir -p build/tools/{x86_64,aarch64}-linux-gnu
+  mkdir -p build/tools/{hiredis,{x86_64,aarch64}-linux-gnu}
   for name in head mkdir mktemp rm; do ln -s "$(type -P "$name")" "$T/bin"; done
   mock dpkg-architecture 'echo x86_64-linux-gnu'
   mock apt-get 'case $* in
