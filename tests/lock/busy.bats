@@ -62,6 +62,8 @@ gives_up() {
   hold
   busy 50 900 -r 2 --retry-delay 100ms     # 100 + 200, jittered by half
   busy 700 1000 -w 0.7 -r 1000
+  busy 0 500 -n -r 3 --retry-delay 1s
+  busy 0 500 -w 0 -r 3 --retry-delay 1s
   busy 20 500 -w 20 -r 1 --retry-delay 50ms
   r set "$L" foreign px 20000 >/dev/null
   busy 100 900 -r 2 --retry-delay 100ms
