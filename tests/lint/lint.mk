@@ -22,6 +22,7 @@ BASE    ?=
 CHANGED  = $(call once,CHANGED,bash tests/lint/changed.sh $(BASE))
 BELONGS  = python3 -I -B tests/lint/belongs.py '$(QUICK_PARTS)'
 quick: $(B)/rlock .lint-tools
+	@bash tests/lint/changed.sh $(BASE) >/dev/null # CHANGED would hide that BASE is not a commit
 	+@$(call run-lint,$(filter $(CHANGED:%=$(B)/lint/gcc/%.o) $(CHANGED:%=$(B)/lint/clang/%.o),$(LINT_OBJS)),--only $(CHANGED))
 	@tests=$$($(BELONGS) $(CHANGED)) && set -- $(if $(filter-out %.md man/% blocks/%,$(CHANGED)),unit) $$tests && \
 	{ [ $$# = 0 ] || $(MAKE) --no-print-directory check T="$$*"; }
