@@ -222,6 +222,11 @@ has_lease() {
   done
 }
 
+@test "a step without -t leaves its token a lease of 2m" {
+  rl --token "$(rl --acquire -t 20s)" true
+  left_of 120000 "$(r pttl "$L")"
+}
+
 @test "a step with a long --kill-after leaves its token's lease as it is" {
   local token
   token=$(rl --acquire -t 15m)
